@@ -30,7 +30,7 @@ class PromotedListenerTest {
     private static final UUID GROUP = new UUID(17, 45);
     private static final Duration DEADLINE = Duration.ofSeconds(20);
     private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(400);
-    /** The delay of the promotion, which must exceed the election timer's first sleep. */
+    /** The delay of the promotion, which exceeds the election timeout. */
     private static final Duration DELAY = Duration.ofMillis(700);
 
     private static final int JOINING = 4;
@@ -113,7 +113,7 @@ class PromotedListenerTest {
                 groupId -> (position, command) -> command);
     }
 
-    /** Delays the new member's configuration change until its election timer has fired. */
+    /** Delays the new member's configuration change beyond its election timeout. */
     private static final class DelayingAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
         private final AtomicInteger times = new AtomicInteger();
 

@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts elections without waiting for Raft's election timeout. A candidate wins only if a majority finds its log up to
+ * Starts elections, which Ratis' own timers never do. A candidate wins only if a majority finds its log up to
  * date (Raft §5.4.1), so an unnecessary election can at worst change the leader.
  *
  * <p>Thread-safe.
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 public record ElectionTrigger(RaftServer server) {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionTrigger.class);
     private static final RatisCandidate CANDIDATE = RatisCandidate.create();
-    private static final ElectionTimers TIMERS = ElectionTimers.create();
+    private static final ElectionTimers TIMERS = ElectionTimers.INSTANCE;
 
     /**
      * Returns the position of the local replica, or empty if the group is not open on this node or its Raft log is
@@ -73,26 +73,17 @@ public record ElectionTrigger(RaftServer server) {
         }
     }
 
-    /** Starts a pre-vote if no leader is known, and returns whether it was started. */
+    /** See {@link RatisCandidate#startElectionIfLeaderless}. */
     boolean startElectionIfLeaderless(UUID groupId) throws IOException {
         return CANDIDATE.startElectionIfLeaderless(division(groupId));
     }
 
-    /** Resets the group's election timer, to keep Ratis from starting an election on its own. */
+    /** Resets the group's election timer. */
     public void postponeElection(UUID groupId) {
         try {
             TIMERS.postpone(division(groupId));
         } catch (IOException | IllegalStateException notOpen) {
             LOG.trace("group {} has just been removed", groupId, notOpen);
-        }
-    }
-
-    /** Postpones the election of every open group without a leader. */
-    public void postponeElections() {
-        for (GroupLeadership group : leadership()) {
-            if (group.state() == GroupLeadership.State.LEADERLESS) {
-                postponeElection(group.group());
-            }
         }
     }
 
@@ -119,11 +110,14 @@ public record ElectionTrigger(RaftServer server) {
     private static GroupLeadership leadershipOf(UUID group, RaftServer.Division division) {
         DivisionInfo info = division.getInfo();
         RaftPeerId leader = info.getLeaderId();
+        long overdueMs = TIMERS.overdueMs(division);
         // A leader that steps down reports it before it forgets that it was the leader.
         if (leader != null && (info.isLeader() || !leader.equals(division.getId()))) {
-            return new GroupLeadership(group, GroupLeadership.State.LED, 0);
+            return overdueMs >= 0
+                    ? new GroupLeadership(group, GroupLeadership.State.LEADERLESS, overdueMs)
+                    : new GroupLeadership(group, GroupLeadership.State.LED, 0);
         }
-        boolean follows = info.isFollower() && RatisCandidate.hasVote(division);
+        boolean follows = overdueMs >= 0 || (info.isFollower() && RatisCandidate.hasVote(division));
         return new GroupLeadership(
                 group,
                 follows ? GroupLeadership.State.LEADERLESS : GroupLeadership.State.ELECTING,

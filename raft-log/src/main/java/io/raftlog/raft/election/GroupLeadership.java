@@ -7,13 +7,13 @@ import java.util.UUID;
  *
  * <p>Immutable.
  *
- * @param inRoleMs the time since this replica last changed its role or received a vote request in a new term; 0 if a
- *     leader is known
+ * @param inRoleMs the time since this replica last changed its role or received a vote request in a new term. If a
+ *     leader is known, the time since the election timer has expired, or 0
  */
 record GroupLeadership(UUID group, State state, long inRoleMs) {
     enum State {
         LED,
-        /** No leader is known, and this replica is a voting follower. */
+        /** This replica is a voting follower and knows no leader, or its election timer has expired. */
         LEADERLESS,
         /** No leader is known, and this replica is a candidate or a non-voter. */
         ELECTING

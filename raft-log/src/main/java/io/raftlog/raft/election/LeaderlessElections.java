@@ -17,9 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Schedules elections in leaderless groups, and limits their concurrency.
  *
- * <p>Ratis would wait for the full election timeout. That wait is needless, because there is no leader whose failure
- * must be detected. This class starts sooner, after a randomized backoff that avoids split votes (Raft §5.2). The
- * backoff grows with each attempt, because elections may be slow or a majority may be down.
+ * <p>An election starts after a randomized backoff that avoids split votes (Raft §5.2). The backoff grows with each
+ * attempt, because elections may be slow or a majority may be down.
  *
  * <p>After a restart of the whole cluster, every group is leaderless. A thousand concurrent elections would all time
  * out and be retried forever, hence the {@link ElectionLimit}.
@@ -32,7 +31,7 @@ public final class LeaderlessElections {
     /** Limits how often the backoff doubles, so the largest backoff is 3 to 8 s. */
     private static final int MAX_DOUBLINGS = 4;
     /** The maximum number of concurrent elections per node. */
-    public static final int MAX_CONCURRENT_ELECTIONS = ElectionLimit.MAX;
+    static final int MAX_CONCURRENT_ELECTIONS = ElectionLimit.MAX;
 
     /**
      * The time after which an election stops counting towards the concurrency limit, because its group probably lacks a
@@ -70,9 +69,6 @@ public final class LeaderlessElections {
         /** When this node started the election that is still running; null if there is none. */
         private @Nullable Long startedAtMs;
 
-        /** Whether this node delays its first election, because another node is the new group's intended leader. */
-        private boolean yields;
-
         /** Records that an election was started. The attempt counts as failed until a leader is known. */
         void started(long nextBackoffMs, double nextTieBreaker, long nowMs) {
             startedAtMs = nowMs;
@@ -80,7 +76,6 @@ public final class LeaderlessElections {
             backoffMs = nextBackoffMs;
             tieBreaker = nextTieBreaker;
             leadsFirst = false;
-            yields = false;
         }
     }
 
@@ -89,12 +84,6 @@ public final class LeaderlessElections {
         this.random = random;
         this.isBusy = isBusy;
     }
-
-    /**
-     * @param start the groups in which to start an election now
-     * @param postpone the groups whose election timer must be reset
-     */
-    record Decision(List<UUID> start, List<UUID> postpone) {}
 
     /** Exempts this group's elections from the concurrency limit. */
     void prefer(UUID group) {
@@ -132,16 +121,15 @@ public final class LeaderlessElections {
     void yieldFirst(UUID group) {
         Attempts attempt = firstAttempt();
         attempt.backoffMs += YIELD_MS;
-        attempt.yields = true;
         attempts.put(group, attempt);
     }
 
     /**
-     * Decides which elections to start now. Called periodically.
+     * Returns the groups in which to start an election now. Called periodically.
      *
      * @param groups all groups without a leader, and those that have got one since the last call
      */
-    Decision decide(List<GroupLeadership> groups, long nowMs) {
+    List<UUID> decide(List<GroupLeadership> groups, long nowMs) {
         groups.forEach(group -> observeEnd(group, nowMs));
         Set<UUID> leaderless = groups.stream()
                 .filter(group -> !group.isLed())
@@ -156,10 +144,8 @@ public final class LeaderlessElections {
         long running = groups.stream()
                 .filter(group -> group.state() == GroupLeadership.State.ELECTING && group.inRoleMs() < SLOT_TIMEOUT_MS)
                 .count();
-        boolean backlog = leaderless.size() > limit.get();
         long free = held && leaderless.size() > MAX_CONCURRENT_ELECTIONS ? 0 : limit.get() - running;
         List<UUID> start = new ArrayList<>();
-        List<UUID> postpone = new ArrayList<>();
         for (GroupLeadership group : byPriority(groups)) {
             Attempts attempt = attempts(group.group());
             boolean exempt = isExempt(group);
@@ -167,11 +153,9 @@ public final class LeaderlessElections {
             if (due && (exempt || start.size() < free)) {
                 start.add(group.group());
                 attempt.started(backoffAfter(attempt.tries + 1), random.nextDouble(), nowMs);
-            } else if (attempt.yields || backlog) {
-                postpone.add(group.group());
             }
         }
-        return new Decision(start, postpone);
+        return start;
     }
 
     private void observeEnd(GroupLeadership group, long nowMs) {

@@ -3,6 +3,7 @@ package io.raftlog.raft.election;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.raft.GroupActivity;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -20,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls the groups that have no leader, and starts the elections that {@link LeaderlessElections} schedules. It finds
- * these groups through {@link GroupActivity}, and sleeps while there are none.
+ * these groups through {@link GroupActivity}, and by reading all election timers, which Ratis leaves to it.
  *
  * <p>Thread-safe.
  */
@@ -33,6 +34,7 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
     private static final int GROUPS_PER_MS = 10;
 
     private final ElectionTrigger elections;
+    private final Duration timerInterval;
     private final ScheduledExecutorService executor =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-leaderless"));
 
@@ -46,7 +48,9 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
     private final LeaderlessElections schedule;
     private final Set<UUID> leaderless = new HashSet<>();
 
-    public LeaderlessGroupMonitor(ElectionTrigger elections, GroupActivity activity) {
+    /** @param timerInterval how often the election timers are read */
+    public LeaderlessGroupMonitor(ElectionTrigger elections, GroupActivity activity, Duration timerInterval) {
+        this.timerInterval = timerInterval;
         this.elections = elections;
         this.schedule =
                 new LeaderlessElections(() -> ThreadLocalRandom.current().nextLong(), activity::isBusy);
@@ -55,9 +59,8 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
 
     /** Starts monitoring. Must be called after the existing groups are opened. */
     public void start() {
-        elections.leadership().forEach(group -> changed.add(group.group()));
+        runAfter(0, this::readTimers);
         runAfter(MIN_POLL_INTERVAL_MS, this::poll);
-        runAfter(GroupActivity.FULL_PASS_INTERVAL.toMillis(), this::findMissedGroups);
     }
 
     /** See {@link LeaderlessElections#leadFirst}. */
@@ -124,7 +127,6 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
         }
     }
 
-    /** Starts or postpones elections as needed. */
     private void check() {
         // Remove each group before its state is read, so that a later change is not lost.
         for (UUID group : List.copyOf(changed)) {
@@ -137,23 +139,20 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
             leaderless.clear();
             groups.stream().filter(group -> !group.isLed()).forEach(group -> leaderless.add(group.group()));
 
-            LeaderlessElections.Decision decision =
-                    schedule.decide(groups, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
-            decision.start().forEach(this::startElection);
-            decision.postpone().forEach(elections::postponeElection);
-        } catch (RuntimeException e) {
+            schedule.decide(groups, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()))
+                    .forEach(this::startElection);
+        } catch (RuntimeException | Error e) {
+            // Do not rethrow, because no poll would follow, and so no election.
             LOG.warn("checking for groups without a leader failed; will retry", e);
         }
     }
 
-    private void findMissedGroups() {
-        runAfter(GroupActivity.FULL_PASS_INTERVAL.toMillis(), this::findMissedGroups);
-        for (GroupLeadership state : elections.leadership()) {
-            UUID group = state.group();
-            if (!state.isLed() && !leaderless.contains(group) && !changed.contains(group)) {
-                LOG.info("the periodic check has found group {} without a leader", group);
-                watch(group);
-            }
+    private void readTimers() {
+        runAfter(timerInterval.toMillis(), this::readTimers);
+        try {
+            elections.leadership().stream().filter(group -> !group.isLed()).forEach(group -> watch(group.group()));
+        } catch (RuntimeException e) {
+            LOG.warn("reading the election timers failed; will retry", e);
         }
     }
 

@@ -1,4 +1,4 @@
-/** Starts elections in leaderless groups without waiting for the Raft election timeout. */
+/** Starts elections in leaderless groups at a rate that the node can finish. */
 @NullMarked
 package io.raftlog.raft.election;
 

@@ -60,11 +60,6 @@ final class GatedGroups implements AutoCloseable {
         return groups;
     }
 
-    /** The number of groups that have passed the {@link StartGate} but are not open yet. */
-    int admitted() {
-        return waiting.size();
-    }
-
     /**
      * Creates the group's state machine, and returns whether the start gate allows the group to be opened. If so, the
      * state machine is kept until {@link #take} is called.

@@ -71,8 +71,8 @@ public final class RaftHost implements AutoCloseable {
      * @param bind address on which this node's Raft port listens
      * @param budgets limits the connections and the memory of the Raft port
      * @param routes maps another node's address to the address that this node connects to
-     * @param electionTimeout the minimum election timeout; the actual one is random, up to 5/3 of it. A leader steps
-     *     down after this long without contact with a quorum
+     * @param electionTimeout the time without contact with its leader after which a follower grants pre-votes. After 5/3
+     *     of it, the follower starts an election, and a leader without contact with a quorum steps down
      * @param clusterLevel the current level, see {@link RaftGroupHandle#clusterLevel}
      * @param nodes the nodes that the Raft port serves
      */
@@ -165,7 +165,8 @@ public final class RaftHost implements AutoCloseable {
                 .setStateMachineRegistry(machines::of)
                 .build();
         this.elections = new ElectionTrigger(server);
-        this.leaderlessGroups = new LeaderlessGroupMonitor(elections, activity);
+        this.leaderlessGroups = new LeaderlessGroupMonitor(
+                elections, activity, config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT));
         this.watchdog =
                 new Watchdog(new GroupProgressReader(server, activity, closes::expects)::read, config.failStop());
         var requests = new AdminRequests(server);
@@ -183,7 +184,6 @@ public final class RaftHost implements AutoCloseable {
      */
     public static RaftHost start(Config config, Function<UUID, ReplicatedStateMachine> machines) throws IOException {
         var gate = GatedGroups.open(config, machines);
-        int groups = gate.admitted(); // Read the count first, because building the server takes groups from the gate.
         RaftHost host;
         try {
             host = new RaftHost(config, gate);
@@ -192,7 +192,7 @@ public final class RaftHost implements AutoCloseable {
             throw e;
         }
         try {
-            ServerStart.of(host.server, host.elections, groups);
+            host.server.start();
             host.watchdog.start();
             host.leaderlessGroups.start();
             host.checkpointer.start();

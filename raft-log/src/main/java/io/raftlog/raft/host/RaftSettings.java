@@ -1,7 +1,7 @@
 package io.raftlog.raft.host;
 
-import io.raftlog.raft.ratis.GroupProperties;
 import io.raftlog.raft.transport.PeerRpcType;
+import io.raftlog.raft.workaround.ElectionTimers;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.RaftConfigKeys;
@@ -20,7 +20,7 @@ final class RaftSettings {
     private RaftSettings() {}
 
     static RaftProperties of(RaftHost.Config config) {
-        var properties = new GroupProperties();
+        var properties = new RaftProperties();
         RaftServerConfigKeys.setStorageDir(
                 properties, List.of(config.directory().toFile()));
         RaftConfigKeys.Rpc.setType(properties, new PeerRpcType());
@@ -53,10 +53,10 @@ final class RaftSettings {
     private static void timing(RaftProperties properties, RaftHost.Config config) {
         long election = config.electionTimeout().toMillis();
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(election));
-        RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(maxTimeout(election)));
-        // A new group gets no shorter timeout, because LeaderlessElections starts its first election, within its limit.
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, millis(election));
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, millis(maxTimeout(election)));
+        // Voters grant pre-votes after the minimum, so a follower that waits for the maximum finds them ready.
+        RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(election * 5 / 3));
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, ElectionTimers.SLEEP);
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, ElectionTimers.SLEEP);
         // The maximum lag, in entries, at which a new member becomes a voter. Ratis' default would promote a member
         // that is still far behind.
         RaftServerConfigKeys.setStagingCatchupGap(properties, STAGING_CATCHUP_GAP);
@@ -72,11 +72,6 @@ final class RaftSettings {
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
         // Storing the commit index in the Raft log would add a Raft entry, a round trip and an fsync to every commit.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
-    }
-
-    /** The upper end of the randomized election timeout, wide enough that two followers rarely time out together. */
-    private static long maxTimeout(long minTimeout) {
-        return minTimeout * 5 / 3;
     }
 
     private static TimeDuration millis(long millis) {

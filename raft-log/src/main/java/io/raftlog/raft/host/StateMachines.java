@@ -1,17 +1,18 @@
 package io.raftlog.raft.host;
 
+import io.raftlog.common.DaemonThreads;
 import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.checkpoint.Checkpointer;
 import io.raftlog.raft.gate.StartGate;
-import io.raftlog.raft.machine.DataThreads;
 import io.raftlog.raft.machine.Journals;
 import io.raftlog.raft.machine.RatisLogBackedStateMachine;
 import io.raftlog.raft.machine.RatisStateMachine;
 import io.raftlog.raft.workaround.ExpectedCloses;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.conf.RaftProperties;
@@ -25,13 +26,17 @@ import org.apache.ratis.statemachine.StateMachine;
  * <p>Thread-safe.
  */
 final class StateMachines implements AutoCloseable {
+    /** The threads that read for lagging followers. They are few, so that these reads do not saturate the disk. */
+    private static final int READ_THREADS = 2;
+
     private final RaftHost.Config config;
     private final RaftProperties properties;
     private final GatedGroups gate;
     private final ExpectedCloses closes;
     private final Checkpointer checkpointer;
     private final GroupActivity activity;
-    private final ExecutorService reads = DataThreads.reading();
+    private final ExecutorService reads =
+            Executors.newFixedThreadPool(READ_THREADS, DaemonThreads.named("follower-reads"));
     private final Journals journals;
     private final AtomicLong unreplicated = new AtomicLong();
 

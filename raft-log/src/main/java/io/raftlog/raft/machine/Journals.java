@@ -14,6 +14,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -38,13 +41,22 @@ public final class Journals implements AutoCloseable {
     /** A file takes at most this fraction of the disk, because deleting records does not shrink it. */
     private static final long MAX_DISK_FRACTION = 64;
 
+    /** The threads that force entry data. More would only contend for the same disk. */
+    private static final int FORCE_THREADS = 16;
+
     private static final int SAVE_THREADS = 4;
 
     private final Disk disk = new LocalDisk();
     private final ExecutorService partitionsWriter = Executors.newSingleThreadExecutor(DaemonThreads.named("journal"));
     private final ExecutorService metadataWriter =
             Executors.newSingleThreadExecutor(DaemonThreads.named("journal-metadata"));
-    private final ExecutorService forces = DataThreads.forcing();
+    private final ThreadPoolExecutor forces = new ThreadPoolExecutor(
+            FORCE_THREADS,
+            FORCE_THREADS,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            DaemonThreads.named("entry-data"));
     private final ExecutorService saves =
             Executors.newFixedThreadPool(SAVE_THREADS, DaemonThreads.named("journal-saves"));
     private final Journal partitions;
@@ -53,6 +65,8 @@ public final class Journals implements AutoCloseable {
 
     /** @param directory an existing, empty directory for the journals' files */
     public Journals(Path directory, RaftLogPolicy policy, FailStop failStop) {
+        // On demand, a thread could be needed while a hundred groups elect their leaders, when starting one is slow.
+        forces.prestartAllCoreThreads();
         long maxBytes = Math.max(policy.checkpointBytes(), directory.toFile().getTotalSpace() / MAX_DISK_FRACTION);
         this.partitions = new Journal(
                 new LocalDisk(nanos -> onForce.accept(nanos)),
@@ -87,6 +101,7 @@ public final class Journals implements AutoCloseable {
                         log,
                         machine,
                         owner));
+        machine.group().installWorkarounds();
         return log;
     }
 

@@ -22,7 +22,7 @@ import io.raftlog.raft.ratis.RatisGroup;
 import io.raftlog.raft.transport.AppendValidator;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.workaround.ClosingLeader;
-import io.raftlog.raft.workaround.ListenerTimers;
+import io.raftlog.raft.workaround.ProposalPermits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collection;
@@ -82,7 +82,6 @@ public class RatisStateMachine extends BaseStateMachine
     private final LogOpener logs;
     private volatile @Nullable ReplicaLog log;
     private @Nullable RatisGroup group;
-    private Runnable unregisterTimer = () -> {};
     private GroupActivity activity = new GroupActivity(System::nanoTime);
     private volatile @Nullable GroupCheckpoints checkpoints;
     /** Null until the group is initialized, as is {@link #log}. */
@@ -128,7 +127,6 @@ public class RatisStateMachine extends BaseStateMachine
         getLifeCycle().transition(LifeCycle.State.STARTING);
         var opened = new RatisGroup(server, groupId, clusterLevel, this::wakeCheck);
         group = opened;
-        unregisterTimer = ListenerTimers.opened(RaftGroupMemberId.valueOf(server.getId(), groupId), opened::isListener);
         machine.opened(opened);
         GroupCheckpoints started = checkpointer.of(machine, opened);
         setLastAppliedTermIndex(started.begin(checkpointer.staggered(opened)));
@@ -184,7 +182,7 @@ public class RatisStateMachine extends BaseStateMachine
     /** Called by the apply thread for a configuration entry. Each leader begins its term with such an entry. */
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
-        orHalt("installing the workarounds for Ratis", group()::installWorkarounds);
+        orHalt("replacing the permits of proposals", () -> ProposalPermits.replaceIn(group().division()));
         LogEntryProto entry = LogEntryProto.newBuilder()
                 .setTerm(term)
                 .setIndex(index)
@@ -441,7 +439,6 @@ public class RatisStateMachine extends BaseStateMachine
                     "Ratis closed a group unexpectedly",
                     new IllegalStateException("it does so after an error, see the log lines before"));
         }
-        unregisterTimer.run();
         checkpointer.remove(check);
         GroupCheckpoints open = checkpoints;
         if (open != null) {

@@ -6,7 +6,7 @@ import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.raft.workaround.ApplySignal;
-import io.raftlog.raft.workaround.ProposalPermits;
+import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.SharedThreads;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -68,30 +68,20 @@ public final class RatisGroup implements RaftGroupHandle {
         return known;
     }
 
-    /**
-     * Installs the {@link io.raftlog.raft.workaround workarounds} for this group. Idempotent. Synchronized, because a
-     * workaround replaces an object on which a Ratis thread waits. Two concurrent calls could leave that thread waiting
-     * on a discarded object.
-     */
-    public synchronized void installWorkarounds() throws IOException {
-        ApplySignal.replaceIn(division());
-        ProposalPermits.replaceIn(division());
-        SharedThreads.replaceIn(division(), transport().callThreads());
+    /** Installs the workarounds that last as long as the replica. Call this once, right after its log was replaced. */
+    public void installWorkarounds() throws IOException {
+        RaftServer.Division replica = division();
+        ApplySignal.replaceIn(replica);
+        ElectionTimers.INSTANCE.keepAsleep(replica);
+        SharedThreads.replaceIn(
+                replica,
+                task -> transport().repliesTo(replica.getInfo().getLeaderId()).execute(task));
     }
 
     /** Whether the group is open and not closing yet. */
     public boolean isRunning() {
         try {
             return division().getInfo().getLifeCycleState().isRunning();
-        } catch (IOException notOpen) {
-            return false;
-        }
-    }
-
-    /** Whether this replica is joining: it receives entries but does not vote. */
-    public boolean isListener() {
-        try {
-            return division().getInfo().isListener();
         } catch (IOException notOpen) {
             return false;
         }

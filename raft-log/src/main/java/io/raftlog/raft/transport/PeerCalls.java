@@ -91,7 +91,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         this.newReplicas = newReplicas;
         this.blockingExecutor = blockingExecutor;
         this.queues = new GroupCallQueues(blockingExecutor);
-        this.leaders = new LeaderConfirmations(server, paused, ElectionTimers.create()::postpone);
+        this.leaders = new LeaderConfirmations(server, paused, ElectionTimers.INSTANCE::postpone);
     }
 
     @Override

@@ -48,6 +48,7 @@ import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
+import org.apache.ratis.thirdparty.com.google.common.util.concurrent.MoreExecutors;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
@@ -108,6 +109,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final ThrottledLog invalidReplies = new ThrottledLog(LOG::warn);
     private final Map<RaftGroupId, HeartbeatRounds> rounds = new ConcurrentHashMap<>();
     private final Map<RaftGroupId, GrantedVotes> granted = new ConcurrentHashMap<>();
+    private final Map<RaftPeerId, Executor> replies = new ConcurrentHashMap<>();
     private final CoalescedHeartbeats heartbeats = new CoalescedHeartbeats(this::sendHeartbeat);
     private final AppendBudget appends = new AppendBudget(MAX_IN_FLIGHT_BYTES, MAX_CATCH_UP_BYTES);
     private final ScheduledExecutorService timeoutExecutor =
@@ -308,9 +310,15 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return peers.refusal(peer);
     }
 
-    /** Returns the executor for incoming calls that may block. */
-    public Executor callThreads() {
-        return blockingCalls;
+    /**
+     * Returns the executor that completes a leader's appends once they are durable. It is sequential, so one force of the
+     * journal wakes one thread for each leader, and a leader that does not read delays only its own replies.
+     */
+    public Executor repliesTo(@Nullable RaftPeerId leader) {
+        // On a leader, Ratis uses the same executor for the blocking call of a leadership transfer.
+        return leader == null || leader.equals(server.getId())
+                ? blockingCalls
+                : replies.computeIfAbsent(leader, first -> MoreExecutors.newSequentialExecutor(blockingCalls));
     }
 
     private void sendHeartbeats() {

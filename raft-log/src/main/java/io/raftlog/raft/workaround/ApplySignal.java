@@ -2,6 +2,7 @@ package io.raftlog.raft.workaround;
 
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.AwaitForSignal;
 
@@ -23,16 +24,22 @@ public final class ApplySignal extends AwaitForSignal {
     }
 
     /**
-     * Installs this signal in the division, unless it is already installed. The apply thread may still be waiting on
-     * the old signal, but that wait times out within 100 ms.
+     * Installs this signal while the division's state machine is initialized, after {@link LogOwner#replaceLog}. Ratis
+     * creates the log and the apply thread lazily, so this call creates both.
      */
     public static void replaceIn(RaftServer.Division division) {
         try {
-            RatisInternals.replace(
-                    updater(division), "awaitForSignal", ApplySignal.class, before -> new ApplySignal(division));
+            Object state = RatisInternals.get(division, "state");
+            create(RatisInternals.get(state, "log"));
+            create(RatisInternals.get(state, "stateMachineUpdater"));
+            RatisInternals.set(updater(division), "awaitForSignal", new ApplySignal(division));
         } catch (ReflectiveOperationException e) {
             throw unsupported(e);
         }
+    }
+
+    private static void create(Object memoized) {
+        Objects.requireNonNull(((Supplier<?>) memoized).get());
     }
 
     /** Makes the division's apply thread look for committed entries. */

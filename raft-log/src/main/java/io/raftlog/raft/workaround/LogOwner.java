@@ -30,14 +30,14 @@ public interface LogOwner {
 
     /**
      * Gives a replica another Raft log. Call this while its state machine is initialized: Ratis creates and opens the log
-     * right afterwards.
+     * when it is first needed.
      */
     static void replaceLog(RaftServer.Division replica, Function<LogOwner, RaftLog> factory) {
         try {
             Object state = RatisInternals.get(replica, "state");
-            Method commit = RatisInternals.method(replica, "submitUpdateCommitEvent");
-            Method truncate = RatisInternals.method(replica, "notifyTruncatedLogEntry", LogEntryProto.class);
-            Method configure = RatisInternals.method(state, "setRaftConf", LogEntryProto.class);
+            Method commit = RatisInternals.method(replica.getClass(), "submitUpdateCommitEvent");
+            Method truncate = RatisInternals.method(replica.getClass(), "notifyTruncatedLogEntry", LogEntryProto.class);
+            Method configure = RatisInternals.method(state.getClass(), "setRaftConf", LogEntryProto.class);
             var owner = new LogOwner() {
                 @Override
                 public void flushed() {

@@ -52,33 +52,34 @@ public final class RatisCandidate {
      */
     public boolean startElection(RaftServer.Division division) {
         synchronized (division) {
-            return mayStartElection(division) && change(division, true);
+            return isRunningFollower(division) && hasVote(division) && change(division, true);
         }
     }
 
     /**
-     * Starts a pre-vote (Raft dissertation §9.6) if no leader is known, and returns whether it was started. The term
-     * increases only if the pre-vote succeeds.
+     * Starts a pre-vote (Raft dissertation §9.6) if no leader is known or the election timer has expired, and returns
+     * whether it was started. The term increases only if the pre-vote succeeds. A removed follower whose timer has
+     * expired closes itself instead.
      */
     public boolean startElectionIfLeaderless(RaftServer.Division division) {
         synchronized (division) {
-            return division.getInfo().getLeaderId() == null && mayStartElection(division) && change(division, false);
+            boolean due = ElectionTimers.INSTANCE.overdueMs(division) >= 0
+                    || (division.getInfo().getLeaderId() == null && hasVote(division));
+            return due && isRunningFollower(division) && change(division, false);
         }
     }
 
-    private boolean mayStartElection(RaftServer.Division division) {
+    private boolean isRunningFollower(RaftServer.Division division) {
         try {
             return (boolean) hasStarted.invokeExact(division)
-                    && division.getInfo().isFollower()
-                    && hasVote(division);
+                    && division.getInfo().isFollower();
         } catch (Throwable e) {
             throw unchecked(e);
         }
     }
 
     /**
-     * Whether this replica is a voter. Only a voter may start an election, because Ratis closes the group if a
-     * non-voter becomes a candidate.
+     * Whether this replica is a voter. Ratis closes the group if a non-voter becomes a candidate.
      */
     public static boolean hasVote(RaftServer.Division division) {
         return division.getRaftConf().getCurrentPeers().stream()

@@ -3,7 +3,7 @@ package io.raftlog.raft.workaround;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.Arrays;
-import java.util.function.Function;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and replaces private parts of Ratis by reflection, for the workarounds of this package. */
@@ -36,31 +36,6 @@ final class RatisInternals {
         return method.invoke(target, arguments);
     }
 
-    /**
-     * Replaces a field's value, unless it is already an instance of {@code type}. Other threads may use the old value
-     * for a while.
-     *
-     * @param factory creates the new value from the old one
-     * @return the field's current value
-     */
-    static <T> T replace(Object owner, String name, Class<T> type, Function<Object, T> factory)
-            throws ReflectiveOperationException {
-        return replace(owner.getClass(), owner, name, type, factory);
-    }
-
-    /** @param declaring the class that declares the field: the class of {@code owner} or a superclass */
-    static <T> T replace(Class<?> declaring, Object owner, String name, Class<T> type, Function<Object, T> factory)
-            throws ReflectiveOperationException {
-        Field field = field(declaring, name);
-        Object before = field.get(owner);
-        if (type.isInstance(before)) {
-            return type.cast(before);
-        }
-        T part = factory.apply(before);
-        field.set(owner, part);
-        return part;
-    }
-
     private static Field field(Class<?> declaring, String name) throws ReflectiveOperationException {
         Field field = declaring.getDeclaredField(name);
         field.setAccessible(true);
@@ -68,15 +43,20 @@ final class RatisInternals {
     }
 
     /** Returns a method for repeated calls of {@link #invoke}. Inherited methods are not searched. */
-    static Method method(Object target, String name, Class<?>... parameters) throws NoSuchMethodException {
-        Method method = target.getClass().getDeclaredMethod(name, parameters);
+    static Method method(Class<?> declaring, String name, Class<?>... parameters) throws NoSuchMethodException {
+        Method method = declaring.getDeclaredMethod(name, parameters);
         method.setAccessible(true);
         return method;
     }
 
-    static void invoke(Method method, Object target, Object... arguments) {
+    /** Like {@link #invoke}, for a method that has a result. */
+    static Object query(Method method, Object target, Object... arguments) {
+        return Objects.requireNonNull(invoke(method, target, arguments));
+    }
+
+    static @Nullable Object invoke(Method method, Object target, Object... arguments) {
         try {
-            method.invoke(target, arguments);
+            return method.invoke(target, arguments);
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("Ratis' " + method.getName() + " failed", e);
         }

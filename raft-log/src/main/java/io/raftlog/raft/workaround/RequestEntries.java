@@ -33,12 +33,7 @@ public final class RequestEntries extends DataQueue<EntryWithData> {
     /** Replaces the appender's buffer. Must be called before the appender starts. */
     public static void replaceIn(LogAppenderBase appender) {
         try {
-            RatisInternals.replace(
-                    LogAppenderBase.class,
-                    appender,
-                    "buffer",
-                    RequestEntries.class,
-                    before -> new RequestEntries(appender));
+            RatisInternals.set(LogAppenderBase.class, appender, "buffer", new RequestEntries(appender));
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("this version of Ratis is not supported: its appenders have changed", e);
         }

@@ -23,11 +23,10 @@ public final class SharedThreads extends AbstractExecutorService {
         this.threads = threads;
     }
 
-    /** Replaces the executor of a replica (a Ratis division) with the shared pool, unless that was already done. */
+    /** Replaces the executor of a replica (a Ratis division) that is being opened. */
     public static void replaceIn(RaftServer.Division division, Executor threads) {
         try {
-            RatisInternals.replace(
-                    division, "serverExecutor", SharedThreads.class, before -> new SharedThreads(threads));
+            RatisInternals.set(division, "serverExecutor", new SharedThreads(threads));
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(
                     "this version of Ratis is not supported: its handling of appends has changed", e);

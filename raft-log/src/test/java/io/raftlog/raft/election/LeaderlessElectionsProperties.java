@@ -77,12 +77,9 @@ class LeaderlessElectionsProperties {
     void electionsWaitLongerWhenManyGroupsHaveNoLeader(@ForAll long seed) {
         long beyondTheFirstBackoff = 501;
 
-        List<UUID> alone =
-                idle(seed).decide(leaderless(1, beyondTheFirstBackoff), 0).start();
-        List<UUID> amongMany =
-                idle(seed).decide(leaderless(34, beyondTheFirstBackoff), 0).start();
-        List<UUID> later =
-                idle(seed).decide(leaderless(34, 2 * beyondTheFirstBackoff), 0).start();
+        List<UUID> alone = idle(seed).decide(leaderless(1, beyondTheFirstBackoff), 0);
+        List<UUID> amongMany = idle(seed).decide(leaderless(34, beyondTheFirstBackoff), 0);
+        List<UUID> later = idle(seed).decide(leaderless(34, 2 * beyondTheFirstBackoff), 0);
 
         assertThat(alone).hasSize(1);
         assertThat(amongMany).isEmpty();
@@ -109,7 +106,7 @@ class LeaderlessElectionsProperties {
                 }
             });
             candidates.keySet().removeAll(led);
-            LeaderlessElections.Decision decision = elections.decide(
+            List<UUID> decision = elections.decide(
                     leaderless(1_000, now).stream()
                             .map(group -> led.contains(group.group())
                                     ? new GroupLeadership(group.group(), GroupLeadership.State.LED, 0)
@@ -121,17 +118,12 @@ class LeaderlessElectionsProperties {
                                             : group)
                             .toList(),
                     now);
-            if (candidates.isEmpty() && led.isEmpty() && !decision.start().isEmpty()) {
-                assertThat(decision.start()).startsWith(new UUID(1, 999));
+            if (candidates.isEmpty() && led.isEmpty() && !decision.isEmpty()) {
+                assertThat(decision).startsWith(new UUID(1, 999));
             }
-            decision.start().forEach(group -> candidates.put(group, now));
+            decision.forEach(group -> candidates.put(group, now));
 
             assertThat(candidates).hasSizeLessThanOrEqualTo(LeaderlessElections.MAX_CONCURRENT_ELECTIONS);
-            assertThat(candidates.size() + led.size() + decision.postpone().size())
-                    .satisfiesAnyOf(
-                            all -> assertThat(all).isEqualTo(1_000),
-                            all -> assertThat(1_000 - led.size())
-                                    .isLessThanOrEqualTo(LeaderlessElections.MAX_CONCURRENT_ELECTIONS));
         }
 
         assertThat(led).hasSize(1_000);
@@ -150,7 +142,7 @@ class LeaderlessElectionsProperties {
                         leaderless(100, 5_000).stream())
                 .toList();
 
-        assertThat(elections.decide(groups, 0).start()).hasSize(ElectionLimit.MIN);
+        assertThat(elections.decide(groups, 0)).hasSize(ElectionLimit.MIN);
     }
 
     /** Elections fail and are retried indefinitely while a majority is down. */
@@ -161,7 +153,7 @@ class LeaderlessElectionsProperties {
         for (int round = 0; round < 3; round++) {
             Set<UUID> started = new HashSet<>();
             for (int turn = 0; turn < 20; turn++) {
-                started.addAll(elections.decide(groups, 0).start());
+                started.addAll(elections.decide(groups, 0));
             }
 
             assertThat(started).hasSize(groups.size());
@@ -180,7 +172,7 @@ class LeaderlessElectionsProperties {
                         : new GroupLeadership(group.group(), GroupLeadership.State.ELECTING, 100))
                 .toList();
 
-        assertThat(elections.decide(groups, 0).start()).containsExactly(preferred);
+        assertThat(elections.decide(groups, 0)).containsExactly(preferred);
     }
 
     /**
@@ -194,9 +186,9 @@ class LeaderlessElectionsProperties {
         UUID first = new UUID(1, 0);
         elections.leadFirst(first, 3);
 
-        assertThat(elections.decide(leaderless(groups, 99), 0).start()).isEmpty();
-        assertThat(elections.decide(leaderless(groups, 199), 0).start()).containsExactly(first);
-        assertThat(elections.decide(leaderless(groups, 199), 0).start()).isEmpty();
+        assertThat(elections.decide(leaderless(groups, 99), 0)).isEmpty();
+        assertThat(elections.decide(leaderless(groups, 199), 0)).containsExactly(first);
+        assertThat(elections.decide(leaderless(groups, 199), 0)).isEmpty();
     }
 
     @Property(tries = 100)
@@ -206,22 +198,19 @@ class LeaderlessElectionsProperties {
         UUID first = new UUID(1, 0);
         elections.leadFirst(first, 1);
 
-        assertThat(elections.decide(leaderless(groups, 0), 0).start()).containsExactly(first);
+        assertThat(elections.decide(leaderless(groups, 0), 0)).containsExactly(first);
     }
 
     @Property(tries = 100)
-    void theOtherMembersOfANewGroupPostponeTheirElections(@ForAll long seed) {
+    void theOtherMembersOfANewGroupDelayTheirElections(@ForAll long seed) {
         var elections = idle(seed);
         UUID group = new UUID(1, 0);
         elections.yieldFirst(group);
 
         assertThat(elections.decide(leaderless(1, LeaderlessElections.YIELD_MS), 0))
-                .isEqualTo(new LeaderlessElections.Decision(List.of(), List.of(group)));
-        assertThat(elections
-                        .decide(leaderless(1, LeaderlessElections.YIELD_MS + 1_000), 0)
-                        .start())
+                .isEmpty();
+        assertThat(elections.decide(leaderless(1, LeaderlessElections.YIELD_MS + 1_000), 0))
                 .containsExactly(group);
-        assertThat(elections.decide(leaderless(1, 0), 0).postpone()).isEmpty();
     }
 
     @Property(tries = 20)
@@ -229,7 +218,7 @@ class LeaderlessElectionsProperties {
         var elections = idle(seed);
         leaderless(100, 0).forEach(group -> elections.leadFirst(group.group(), 3));
 
-        assertThat(elections.decide(leaderless(100, 100), 0).start()).hasSize(ElectionLimit.MIN);
+        assertThat(elections.decide(leaderless(100, 100), 0)).hasSize(ElectionLimit.MIN);
     }
 
     @Property(tries = 20)
@@ -237,7 +226,7 @@ class LeaderlessElectionsProperties {
         var elections = new LeaderlessElections(new Random(seed), new UUID(1, 7)::equals);
         elections.release(Set.of(new UUID(1, 8)));
 
-        assertThat(elections.decide(leaderless(100, 5_000), 0).start()).startsWith(new UUID(1, 7), new UUID(1, 8));
+        assertThat(elections.decide(leaderless(100, 5_000), 0)).startsWith(new UUID(1, 7), new UUID(1, 8));
     }
 
     @Property(tries = 20)
@@ -247,7 +236,7 @@ class LeaderlessElectionsProperties {
         Set<UUID> started = new HashSet<>();
 
         for (int turn = 0; turn < 20; turn++) {
-            started.addAll(elections.decide(leaderless(100, 100_000), 0).start());
+            started.addAll(elections.decide(leaderless(100, 100_000), 0));
         }
 
         assertThat(started).contains(idle);
@@ -260,14 +249,13 @@ class LeaderlessElectionsProperties {
         elections.prefer(metadata);
         elections.hold();
 
-        LeaderlessElections.Decision held = elections.decide(leaderless(100, 5_000), 0);
-        List<UUID> few = elections.decide(leaderless(10, 5_000), 0).start();
+        List<UUID> held = elections.decide(leaderless(100, 5_000), 0);
+        List<UUID> few = elections.decide(leaderless(10, 5_000), 0);
         elections.release(Set.of());
 
-        assertThat(held.start()).containsExactly(metadata);
-        assertThat(held.postpone()).hasSize(99);
+        assertThat(held).containsExactly(metadata);
         assertThat(few).hasSize(10);
-        assertThat(elections.decide(leaderless(100, 5_000), 0).start()).hasSize(ElectionLimit.MIN);
+        assertThat(elections.decide(leaderless(100, 5_000), 0)).hasSize(ElectionLimit.MIN);
     }
 
     @Property(tries = 20)
@@ -280,7 +268,7 @@ class LeaderlessElectionsProperties {
     private static int lastBatch(long seed, long... electionMs) {
         var elections = idle(seed);
         Set<UUID> led = new HashSet<>();
-        List<UUID> batch = elections.decide(leaderless(1_000, 5_000), 0).start();
+        List<UUID> batch = elections.decide(leaderless(1_000, 5_000), 0);
         long nowMs = 0;
         for (long ms : electionMs) {
             led.addAll(batch);
@@ -290,7 +278,7 @@ class LeaderlessElectionsProperties {
                             ? new GroupLeadership(group.group(), GroupLeadership.State.LED, 0)
                             : group)
                     .toList();
-            batch = elections.decide(groups, nowMs).start();
+            batch = elections.decide(groups, nowMs);
         }
         return batch.size();
     }

@@ -67,7 +67,7 @@ final class SimulatedVotes {
 
         void poll() {
             if (!dead && nowMs % POLL_INTERVAL_MS == phase) {
-                elections.decide(List.of(leadership()), nowMs).start().forEach(group -> startElection());
+                elections.decide(List.of(leadership()), nowMs).forEach(group -> startElection());
             }
         }
 

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -149,6 +150,30 @@ class QuietThreadsTest {
                                 .filter(thread -> thread.getThreadName().endsWith("StateMachineUpdater"))
                                 .count()
                         == members.size());
+    }
+
+    /** No timer's thread wakes, although the leader's loss is noticed only by the election timeout. */
+    @Slow("waits for an election timeout")
+    @Test
+    void aSilentLeaderIsReplacedWhileRatisTimersSleep() throws Exception {
+        List<RaftMember> members = startGroup(ELECTION_TIMEOUT);
+        long heartbeatsBefore = sleepsOf("raft-heartbeats");
+        await().atMost(DEADLINE).until(() -> sleepsOf("raft-heartbeats") - heartbeatsBefore >= 12L * hosts.size());
+
+        assertThat(Stream.of(threads.dumpAllThreads(false, false)))
+                .filteredOn(thread -> thread.getThreadName().endsWith("-FollowerState"))
+                .isNotEmpty()
+                .allSatisfy(timer -> assertThat(timer.getWaitedCount()).isLessThanOrEqualTo(1));
+        RaftHost leader = await().atMost(DEADLINE)
+                .until(
+                        () -> hosts.stream()
+                                .filter(host -> host.status(GROUP).orElseThrow().leader())
+                                .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow();
+        hosts.remove(leader);
+        leader.close();
+        propose(members);
     }
 
     /** Plain Ratis has a pool of these threads for each group, and starts them when the node is busiest. */

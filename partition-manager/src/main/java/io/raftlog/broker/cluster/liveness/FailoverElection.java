@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * repeated with exponential backoff. Pre-votes only choose the candidate. Safety relies only on the regular Raft vote
  * (Raft §5.2, §5.4.1).
  *
- * <p>A node starts only as many elections as its {@link ElectionLimit} allows, those of busy groups first. It keeps
- * requesting pre-votes for the others, so that no other candidate takes them.
+ * <p>A node starts only as many elections as its {@link ElectionLimit} allows, those of busy groups first. Whenever
+ * it has a free slot, it requests pre-votes for all the others, so that no other candidate takes them.
  *
  * <p>This class performs no I/O and reads no clock. Not thread-safe.
  */
