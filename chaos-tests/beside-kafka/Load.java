@@ -40,6 +40,8 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  *
  * <pre>
  * topic PARTITIONS                             replaces the topic with an empty one
+ * settle                                       waits until the preferred replicas lead, and all are in sync
+ * served                                       waits until every partition has a leader that responds
  * produce CLIENT MILLIS SIZE BATCH KEYS RATE   a rate of 0 writes as fast as possible
  * consume CLIENT MILLIS ..                     reads the topic again and again
  * </pre>
@@ -58,7 +60,11 @@ public final class Load {
 
     private Load(Path settings) throws Exception {
         this.settings = settings;
-        this.admin = Admin.create(kafkaSettings());
+        Properties config = kafkaSettings();
+        // The default backoff of up to a second would be part of each outage.
+        config.put("retry.backoff.max.ms", 100);
+        config.put("reconnect.backoff.max.ms", 100);
+        this.admin = Admin.create(config);
         await("the start", () -> admin.describeCluster().nodes().get().size() == NODES);
     }
 
@@ -76,10 +82,18 @@ public final class Load {
     }
 
     private String run(String[] words) throws Exception {
-        if (words[0].equals("topic")) {
-            replaceTopic(Integer.parseInt(words[1]));
-            return "{}";
+        switch (words[0]) {
+            case "topic" -> replaceTopic(Integer.parseInt(words[1]));
+            case "settle" -> await("the balancing of " + topic(), this::isSettled);
+            case "served" -> awaitServed();
+            default -> {
+                return runStep(words);
+            }
         }
+        return "{}";
+    }
+
+    private String runStep(String[] words) throws Exception {
         boolean sdk = words[1].equals("sdk");
         int[] numbers = List.of(words).stream().skip(2).mapToInt(Integer::parseInt).toArray();
         int millis = numbers[0];
@@ -115,8 +129,12 @@ public final class Load {
         await("the creation of " + topic(), this::isSettled);
         // Kafka names leaders before they serve. One that refuses a producer's first batch and accepts the second
         // refuses the first for ever.
+        awaitServed();
+    }
+
+    private void awaitServed() throws Exception {
         var ends = kafkaPartitions().stream().collect(Collectors.toMap(each -> each, each -> OffsetSpec.latest()));
-        await("the opening of " + topic(), () -> admin.listOffsets(ends).all().get().size() == count);
+        await("the opening of " + topic(), () -> admin.listOffsets(ends).all().get().size() == partitions);
     }
 
     /** Whether all replicas are in sync and the preferred ones lead, so that no leader moves during a step. */
@@ -177,8 +195,11 @@ public final class Load {
 
     private Step consumeWithKafka(int millis) throws Exception {
         var all = kafkaPartitions();
-        try (var consumer =
-                new KafkaConsumer<>(kafkaSettings(), new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+        Properties config = kafkaSettings();
+        // The defaults would hold Kafka's consumer back, and flatter the SDK.
+        config.put("max.poll.records", 5_000);
+        config.put("receive.buffer.bytes", -1);
+        try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.assign(all);
             return read(
                     millis,

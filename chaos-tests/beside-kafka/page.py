@@ -31,6 +31,8 @@ median of the rounds, followed by their range. An MB has 1,000,000 bytes of valu
 
 {losses}
 
+[Performance](design/performance.md) says what limits these figures.
+
 {tables}
 
 ## Method
@@ -38,11 +40,15 @@ median of the rounds, followed by their range. An MB has 1,000,000 bytes of valu
 * Topics have three replicas, and producers use `acks=all` and idempotence. Kafka has `min.insync.replicas=2`.
 * raftlog's nodes have the options in `conf/server-jvm.options`, as if each had a third of the memory. Kafka's have the
   options of its start scripts.
-* Clients have their defaults, except for the size of batches and requests. At a fixed rate they do not linger, and latency
-  counts from the time at which a record was due. Consumers read from the page cache, without a group.
+* Producers have their defaults, except for the size of batches and requests. At a fixed rate they do not linger, and latency
+  counts from the time at which a record was due.
+* Consumers read from the page cache, without a group, and copy each value. Kafka's has `max.poll.records=5000` and
+  `receive.buffer.bytes=-1`, because its defaults are slower.
 * One cluster runs at a time. The systems take turns, on new nodes in each round.
 * A row is repeated in steps of {step} s until it is warm: a step gains less than {gain:.0%} on the best before it, and the JIT
   compilers use less than {compilers:.0%} of the CPU time. The next step is the result.
+* An outage begins with `kill -9`. If all nodes are killed, they are started again at once. It ends when Kafka's admin client
+  has the end offset of every partition.
 
 The [raw results](benchmarks/results.csv) have each round. To measure again on a quiet machine, and to write this page:
 
@@ -75,6 +81,9 @@ SECTIONS = [
     Section("Median latency", "p50_ms", "ms until the acknowledgement, less is better", lambda row: row.rate),
     Section("p99 latency", "p99_ms", "ms until the acknowledgement, less is better", lambda row: row.rate),
     Section("Reading", "mb_s", "MB/s, more is better", lambda row: row.command == "consume"),
+    Section("Idle CPU", "core_percent", "% of a core for each node, less is better", lambda row: row.command == "idle"),
+    Section("Outages", "seconds", "seconds until all partitions respond, less is better",
+            lambda row: row.command in ("failover", "restart")),
 ]
 
 
@@ -116,7 +125,7 @@ def is_cold(result):
 
 
 def is_disturbed(result):
-    return float(result["foreign_share"]) > MAX_FOREIGN_SHARE
+    return float(result["foreign_share"] or 0) > MAX_FOREIGN_SHARE
 
 
 def spread(rounds, field):

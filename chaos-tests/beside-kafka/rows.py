@@ -6,7 +6,7 @@ KAFKAS = {"fsync": "Kafka with fsync", "pagecache": "Kafka, page cache"}
 
 # A row is warm once a step gains less than this, and the JIT compilers use less than this share of its CPU time.
 MAX_GAIN = 0.03
-MAX_COMPILER_SHARE = 0.05
+MAX_COMPILER_SHARE = 0.08
 
 # A result is marked as disturbed if other work took more than this share of the machine.
 MAX_FOREIGN_SHARE = 0.15
@@ -24,6 +24,10 @@ class Row(NamedTuple):
     rate: int = 0
     tls: bool = False
 
+    @property
+    def has_load(self):
+        return self.command in ("produce", "consume")
+
 
 ROWS = {
     "8-partitions": Row("8 partitions"),
@@ -36,9 +40,15 @@ ROWS = {
     "10000-a-second": Row("10,000 records/s", rate=10_000),
     "read": Row("8 partitions", "consume"),
     "read-small-records": Row("records of 100 B", "consume", size=100),
+    "idle": Row("1,000 partitions", "idle", partitions=1_000),
+    "failover": Row("1,000 partitions, one node killed", "failover", partitions=1_000),
+    "restart": Row("1,000 partitions, all killed", "restart", partitions=1_000),
+    "idle-2400": Row("2,400 partitions", "idle", partitions=2_400),
+    "failover-2400": Row("2,400 partitions, one node killed", "failover", partitions=2_400),
+    "restart-2400": Row("2,400 partitions, all killed", "restart", partitions=2_400),
     "tls": Row("mutual TLS", tls=True),
     "read-tls": Row("mutual TLS", "consume", tls=True),
 }
 
-# TLS needs clusters of its own, and so another warm-up.
-DEFAULT_ROWS = [name for name, row in ROWS.items() if not row.tls]
+# TLS needs clusters of its own, and so another warm-up. Thousands of partitions take many minutes.
+DEFAULT_ROWS = [name for name, row in ROWS.items() if not row.tls and row.partitions <= 1_000]
