@@ -251,7 +251,7 @@ public final class ConfigKeys {
             .define(
                     MAX_REPLICAS,
                     INT,
-                    2_000,
+                    2_400,
                     between(1, 50_000),
                     MEDIUM,
                     "Maximum number of partition replicas on this node; the limits of its process may lower it."
@@ -388,8 +388,8 @@ public final class ConfigKeys {
                     3000,
                     between(300, 600_000),
                     LOW,
-                    "Raft election timeout: how long a replica waits for its leader before it starts an election,"
-                            + " and how long a leader stays leader without a majority. This is the fallback: a"
+                    "Raft election timeout: how long a replica refuses pre-votes after a message of its leader. After 5/3 of it, the replica"
+                            + " starts an election, and a leader without a majority steps down. This is the fallback: a"
                             + " leader whose node has died or is silent is replaced much sooner, see"
                             + " peer.silence.ms.")
             .define(

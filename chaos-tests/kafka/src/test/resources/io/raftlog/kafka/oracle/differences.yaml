@@ -205,7 +205,7 @@
 
 - subject: partitions on one node
   kafka: has no limit
-  raftlog: rejects replicas beyond `max.replicas`, 2,000 by default, or beyond the resource limits of the process
+  raftlog: rejects replicas beyond `max.replicas`, 2,400 by default, or beyond the resource limits of the process
   reason: each replica needs threads and file descriptors, and all nodes of a topic would run out of them at the same time
 
 - subject: "`CreateTopics` and `CreatePartitions`"
