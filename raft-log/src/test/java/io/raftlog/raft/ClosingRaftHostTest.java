@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.host.RaftHost;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.lang.reflect.Field;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,12 +114,16 @@ class ClosingRaftHostTest {
     @Slow("a close that times out")
     void aGroupIsNotReopenedWhileTheElectionOfItsPreviousReplicaIsWriting() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(2);
-        try (RaftHost host = start(members.get(0), new PlainLogMachine())) {
+        // The peer never answers, so an election lasts. A refused connection would end it between two polls.
+        try (var silentPeer = new ServerSocket();
+                RaftHost host = start(members.get(0), new PlainLogMachine())) {
+            NodeAddress peer = members.get(1).address();
+            silentPeer.bind(new InetSocketAddress(peer.host(), peer.port()));
             host.addGroup(GROUP, members);
             RaftServer.Division replica = host.raftServer().getDivision(RaftGroupId.valueOf(GROUP));
             var election = (AtomicReference<?>) field(field(replica, "role"), "leaderElection");
 
-            await().atMost(DEADLINE.multipliedBy(2)).until(() -> {
+            await().until(() -> {
                 Object current = election.get();
                 if (current == null) {
                     return false;
