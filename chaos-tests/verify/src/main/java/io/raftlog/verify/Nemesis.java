@@ -23,10 +23,13 @@ import java.util.function.Consumer;
 final class Nemesis {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration ACK_WAIT_TIMEOUT = Duration.ofSeconds(20);
-    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration MIN_RECOVERY_TIMEOUT = Duration.ofSeconds(90);
+    /** A wiped node seeds its replicas two at a time, so its recovery takes longer with each partition. */
+    private static final Duration RECOVERY_TIMEOUT_PER_PARTITION = Duration.ofSeconds(2);
 
     private final Testbed testbed;
     private final ClusterObserver observer;
+    private final Duration recoveryTimeout;
     private final WorkloadCounters counters;
     private final HistoryRecorder recorder;
     private final Consumer<String> progress;
@@ -35,14 +38,22 @@ final class Nemesis {
     Nemesis(
             Testbed testbed,
             ClusterObserver observer,
+            WorkloadPlan workload,
             WorkloadCounters counters,
             HistoryRecorder recorder,
             Consumer<String> progress) {
         this.testbed = testbed;
         this.observer = observer;
+        this.recoveryTimeout = recoveryTimeout(workload);
         this.counters = counters;
         this.recorder = recorder;
         this.progress = progress;
+    }
+
+    static Duration recoveryTimeout(WorkloadPlan workload) {
+        Duration scaled = RECOVERY_TIMEOUT_PER_PARTITION.multipliedBy(
+                workload.topics().stream().mapToInt(WorkloadPlan::partitions).sum());
+        return scaled.compareTo(MIN_RECOVERY_TIMEOUT) > 0 ? scaled : MIN_RECOVERY_TIMEOUT;
     }
 
     List<InjectedFault> injected() {
@@ -135,10 +146,10 @@ final class Nemesis {
      * empty string.
      */
     private String awaitRecovery() throws InterruptedException {
-        List<String> problems = observer.awaitRecovery(false, RECOVERY_TIMEOUT);
+        List<String> problems = observer.awaitRecovery(false, recoveryTimeout);
         return problems.isEmpty()
                 ? ""
-                : "not recovered " + RECOVERY_TIMEOUT.toSeconds() + " s after it was healed: "
+                : "not recovered " + recoveryTimeout.toSeconds() + " s after it was healed: "
                         + String.join("; ", problems);
     }
 

@@ -151,7 +151,7 @@ public final class Verification {
     private List<InjectedFault> injectFaults(
             Testbed testbed, Iterator<PlannedFault> planned, Journal journal, long until) throws InterruptedException {
         try (ClusterObserver observer = new ClusterObserver(testbed.cluster().clientConfig(), plan.workload())) {
-            Nemesis nemesis = new Nemesis(testbed, observer, counters, journal.recorder(), progress);
+            Nemesis nemesis = new Nemesis(testbed, observer, plan.workload(), counters, journal.recorder(), progress);
             nemesis.run(planned, until);
             for (InjectedFault fault : nemesis.injected()) {
                 if (!fault.problem().isEmpty()) {
