@@ -101,6 +101,10 @@ public final class VoteFile {
                             .flip());
             return new VoteFile(disk, path, vote);
         }
+        if (vote.equals(Vote.NONE)) {
+            // A process that was killed while it created the file may have left its name in the page cache only.
+            disk.syncDirectory(directory);
+        }
         try (DiskFile file = disk.open(path)) {
             // A killed process may have left the good copy in the page cache only.
             file.force();

@@ -107,6 +107,15 @@ public final class SimulatedDisk implements Disk {
         restartAs(CrashStates.of(this).any(random));
     }
 
+    /** Simulates a power cut or, half of the time, a killed process, whose unforced changes stay in the page cache. */
+    public void crashOrKill(RandomGenerator random) {
+        if (random.nextBoolean()) {
+            crash(random);
+        } else {
+            changesUntilCrash = Integer.MAX_VALUE;
+        }
+    }
+
     private void restartAs(SimulatedDisk state) {
         names.clear();
         durableNames.clear();

@@ -20,8 +20,8 @@ class VoteFileProperties {
     private static final Path FILE = DIRECTORY.resolve(VoteFile.FILE);
 
     /**
-     * Votes arrive in any order, as from Ratis' racing threads. The power is cut at any disk operation, and one copy is
-     * damaged whenever the node is down after a completed write.
+     * Votes arrive in any order, as from Ratis' racing threads. The power is cut or the process is killed at any disk
+     * operation, and one copy is damaged whenever the node is down after a completed write.
      */
     @Property(tries = 300, shrinking = ShrinkingMode.OFF)
     void atMostOneVoteIsSentInEachTerm(@ForAll long seed) throws IOException {
@@ -50,7 +50,7 @@ class VoteFileProperties {
                 disk.crash(random);
                 damage(disk, random.nextInt(2 * VoteFile.COPY_BYTES));
             } catch (SimulatedDisk.CrashedException e) {
-                disk.crash(random);
+                disk.crashOrKill(random);
             }
         }
     }
