@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs several partitions on one journal and one simulated disk. The simulation chooses the order of the journal's tasks,
- * truncates, takes checkpoints and purges. It cuts the power before any disk operation, during recovery too.
+ * truncates, takes checkpoints and purges. It cuts the power or kills the process before any disk operation, during
+ * recovery too.
  */
 class JournalSimulationProperties {
     private static final int GROUPS = 5;
@@ -129,7 +130,7 @@ class JournalSimulationProperties {
 
         private void restart() {
             while (true) {
-                disk.crash(random);
+                disk.crashOrKill(random);
                 if (random.nextInt(4) == 0) {
                     disk.crashAfter(random.nextInt(60));
                 }

@@ -74,6 +74,27 @@ final class JournalMutants {
                             .isLeftOut()),
                     votes("both copies|term after a restart|the vote of a term")),
             new Mutant(
+                    "M25-force",
+                    "a vote is sent before it is forced",
+                    List.of(in(JOURNAL + "VoteFile", "writeCopy")
+                            .calls(DISK + "DiskFile", "force")
+                            .isLeftOut()),
+                    votes("both copies|term after a restart|the vote of a term")),
+            new Mutant(
+                    "M25-killed",
+                    "the vote that a killed process has left in the page cache is used without a force",
+                    List.of(in(JOURNAL + "VoteFile", "open")
+                            .calls(DISK + "DiskFile", "force")
+                            .isLeftOut()),
+                    votes("both copies|term after a restart|the vote of a term")),
+            new Mutant(
+                    "M3-recovered",
+                    "the journal is deleted before the data of the recovered entries is forced",
+                    List.of(in(JOURNAL + "JournalRecovery", "recover")
+                            .calls("io.raftlog.raft.ReplicaFiles", "force")
+                            .isLeftOut()),
+                    simulation(LOST)),
+            new Mutant(
                     "M3-restore",
                     "journaled data is not written back to the segments after a power cut",
                     List.of(in(JOURNAL + "JournalRecovery", "checkData")

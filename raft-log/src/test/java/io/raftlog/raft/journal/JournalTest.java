@@ -1,5 +1,6 @@
 package io.raftlog.raft.journal;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.SimulatedDisk;
@@ -150,6 +151,21 @@ class JournalTest {
 
         assertThat(failedEarly).isEmpty();
         assertThat(appends).hasSize(2).allMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
+    void noBatchIsWrittenWhileAnotherThreadHaltsTheNode() throws InterruptedException {
+        CompletableFuture<Long> waiting = append(0, SMALL);
+        var writing = new Thread(writer.remove());
+        whileHalting = () -> {
+            writing.start();
+            await().until(() -> writing.getState() == Thread.State.BLOCKED || !writing.isAlive());
+        };
+
+        journal.fail(new IOException("a segment was not forced"), List.of());
+        writing.join();
+
+        assertThat(waiting).isCompletedExceptionally();
     }
 
     @Test

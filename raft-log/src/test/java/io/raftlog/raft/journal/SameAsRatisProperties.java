@@ -21,6 +21,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -42,7 +43,10 @@ class SameAsRatisProperties {
     private static final RaftGroupMemberId MEMBER =
             RaftGroupMemberId.valueOf(RaftPeerId.valueOf("n1"), RaftGroupId.valueOf(new UUID(35, 1)));
     private static final Path DIRECTORY = Path.of("/raft");
-    private static final int CALLS = 60;
+    private static final Path JOURNALS = Path.of("/journal");
+    private static final int CALLS = 150;
+    private static final int KINDS = 14;
+    private static final int APPEND = 5;
 
     private final RaftProperties properties = new RaftProperties();
 
@@ -55,39 +59,58 @@ class SameAsRatisProperties {
     }
 
     /** Ratis' log takes a second to close, so there are few tries with many calls. */
-    @Property(tries = 6, shrinking = ShrinkingMode.OFF)
+    @Property(tries = 4, shrinking = ShrinkingMode.OFF)
     void bothLogsGiveTheSameAnswers(@ForAll long seed) throws Exception {
         Path folder = Files.createTempDirectory("ratis-log");
+        SimulatedDisk disk = diskWithEmptyLog();
         var expected = new Machine();
         var actual = new Machine();
         var tasks = new ArrayDeque<Runnable>();
-        try (RaftLog ratis = ratisLog(folder, expected);
-                RaftLog ours = journaledLog(actual, tasks)) {
-            var random = new Random(seed);
-            long term = 1;
-            for (int i = 0; i < CALLS; i++) {
-                term += random.nextInt(4) == 0 ? 1 : 0;
-                long callSeed = random.nextLong();
-                call(ratis, expected, term, new Random(callSeed)).join();
-                CompletableFuture<?> result = call(ours, actual, term, new Random(callSeed));
-                while (!tasks.isEmpty()) {
-                    tasks.remove().run();
-                }
+        var random = new Random(seed);
+        long term = 1;
+        try {
+            for (var start : List.of(RaftStorage.StartupOption.FORMAT, RaftStorage.StartupOption.RECOVER)) {
+                ReplicaLog saved = replicaLog(disk, actual, tasks);
+                try (RaftLog ratis = ratisLog(folder, start, expected);
+                        RaftLog ours = journaledLog(saved, actual)) {
+                    requireSameAnswers(ours, ratis, "after " + start);
+                    for (int i = 0; i < CALLS; i++) {
+                        term += random.nextInt(4) == 0 ? 1 : 0;
+                        // The last call appends, because that makes a truncation durable.
+                        int kind = i == CALLS - 1 ? APPEND : random.nextInt(KINDS);
+                        long callSeed = random.nextLong();
+                        call(kind, ratis, expected, term, new Random(callSeed)).join();
+                        CompletableFuture<?> result = call(kind, ours, actual, term, new Random(callSeed));
+                        while (!tasks.isEmpty()) {
+                            tasks.remove().run();
+                        }
 
-                assertThat(result).isCompleted();
-                assertThat(answersOf(ours)).as("after call %d", i).isEqualTo(answersOf(ratis));
-                assertThat(actual.calls).isEqualTo(expected.calls);
+                        assertThat(result).isCompleted();
+                        requireSameAnswers(ours, ratis, "after " + start + " and call " + i + " of kind " + kind);
+                        assertThat(actual.calls).isEqualTo(expected.calls);
+                    }
+                }
+                saved.close();
+                new JournalRecovery(disk, JOURNALS).finish();
             }
         } finally {
             FileUtils.deleteFully(folder);
         }
     }
 
+    /** Ratis purges whole segments only, so it may still have entries before our first one. */
+    private static void requireSameAnswers(RaftLog ours, RaftLog ratis, String when) throws Exception {
+        long start = ours.getStartIndex();
+        assertThat(start).as(when).isBetween(ratis.getStartIndex(), ours.getSnapshotIndex() + 1);
+        assertThat(answersOf(ours, start)).as(when).isEqualTo(answersOf(ratis, start));
+    }
+
     /** Ratis' own log would acknowledge the entry at once. */
     @Example
     void aRepeatedAppendWaitsUntilTheFirstOneIsDurable() throws IOException {
         var tasks = new ArrayDeque<Runnable>();
-        try (RaftLog log = journaledLog(new Machine(), tasks)) {
+        var machine = new Machine();
+        try (RaftLog log = journaledLog(replicaLog(diskWithEmptyLog(), machine, tasks), machine)) {
             assertThat(log.append(List.of(entry(1, 0, 0)))).hasSize(1);
 
             List<CompletableFuture<Long>> repeated = log.append(List.of(entry(1, 0, 0)));
@@ -98,11 +121,11 @@ class SameAsRatisProperties {
         }
     }
 
-    private static CompletableFuture<?> call(RaftLog log, Machine machine, long term, Random random)
+    private static CompletableFuture<?> call(int kind, RaftLog log, Machine machine, long term, Random random)
             throws IOException {
         long uncommitted = log.getLastCommittedIndex() + 1;
         long next = log.getNextIndex();
-        switch (random.nextInt(12)) {
+        switch (kind) {
             case 0, 1 -> {
                 long index = uncommitted + random.nextInt(4);
                 return CompletableFuture.completedFuture(log.updateCommitIndex(index, term, random.nextBoolean()));
@@ -116,8 +139,13 @@ class SameAsRatisProperties {
                 machine.snapshotIndex = next + random.nextInt(3);
                 return log.onSnapshotInstalled(machine.snapshotIndex);
             }
-            case 4, 5 -> {
-                return log.appendEntry(entry(term, next, random.nextInt(3)));
+            case 4, APPEND -> {
+                return log.appendEntry(entry(term, next, random));
+            }
+            case 6, 7 -> {
+                // The last committed entry stays, as in RaftLogPurge.
+                machine.snapshotIndex = Math.max(machine.snapshotIndex, uncommitted - 1);
+                return log.purge(uncommitted - 2 - random.nextInt(3));
             }
             default -> {
                 // A leader's request repeats some entries, and continues with entries of its own term.
@@ -127,22 +155,21 @@ class SameAsRatisProperties {
                     entries.add(Objects.requireNonNull(log.get(index)));
                 }
                 for (int i = random.nextInt(4); i >= 0; i--) {
-                    entries.add(entry(term, index++, random.nextInt(3)));
+                    entries.add(entry(term, index++, random));
                 }
                 return CompletableFuture.allOf(log.append(entries).toArray(CompletableFuture[]::new));
             }
         }
     }
 
-    private static List<Object> answersOf(RaftLog log) throws Exception {
+    private static List<Object> answersOf(RaftLog log, long from) throws Exception {
         var answers = new ArrayList<Object>(Arrays.asList(
-                log.getStartIndex(),
                 log.getNextIndex(),
                 log.getFlushIndex(),
                 log.getLastCommittedIndex(),
                 log.getSnapshotIndex(),
                 log.getLastEntryTermIndex()));
-        for (long index = 0; index <= log.getNextIndex(); index++) {
+        for (long index = Math.max(0, from); index <= log.getNextIndex(); index++) {
             answers.addAll(Arrays.asList(log.get(index), log.getTermIndex(index)));
             if (log.get(index) != null) {
                 RaftLog.EntryWithData entry = log.getEntryWithData(index);
@@ -151,6 +178,15 @@ class SameAsRatisProperties {
             }
         }
         return answers;
+    }
+
+    private static LogEntryProto entry(long term, long index, Random random) {
+        LogEntryProto entry = entry(term, index, random.nextInt(3));
+        return random.nextInt(5) > 0
+                ? entry
+                : entry.toBuilder()
+                        .setConfigurationEntry(RaftConfigurationProto.getDefaultInstance())
+                        .build();
     }
 
     private static LogEntryProto entry(long term, long index, int dataBytes) {
@@ -166,10 +202,10 @@ class SameAsRatisProperties {
                 .build();
     }
 
-    private RaftLog ratisLog(Path folder, Machine machine) throws IOException {
+    private RaftLog ratisLog(Path folder, RaftStorage.StartupOption start, Machine machine) throws IOException {
         RaftStorage storage = RaftStorage.newBuilder()
                 .setDirectory(folder.toFile())
-                .setOption(RaftStorage.StartupOption.FORMAT)
+                .setOption(start)
                 .setStorageFreeSpaceMin(SizeInBytes.valueOf(0))
                 .build();
         storage.initialize();
@@ -180,28 +216,31 @@ class SameAsRatisProperties {
                 .setSnapshotIndexSupplier(() -> machine.snapshotIndex)
                 .setProperties(properties)
                 .build();
-        log.open(RaftLog.INVALID_LOG_INDEX, entry -> {});
+        log.open(machine.snapshotIndex, entry -> {});
         return log;
     }
 
-    private RaftLog journaledLog(Machine machine, ArrayDeque<Runnable> tasks) throws IOException {
+    private static SimulatedDisk diskWithEmptyLog() throws IOException {
         var disk = new SimulatedDisk();
         disk.createDirectories(DIRECTORY);
         SavedLog.empty().write(disk, DIRECTORY);
+        return disk;
+    }
+
+    private static ReplicaLog replicaLog(SimulatedDisk disk, Machine machine, ArrayDeque<Runnable> tasks)
+            throws IOException {
         var journal = new Journal(
                 disk,
-                DIRECTORY.resolve("journal"),
+                JOURNALS.resolve("test"),
                 1_000,
                 new Journal.Threads(tasks::add, tasks::add, tasks::add),
                 (reason, cause) -> machine.calls.add(reason + ": " + cause));
-        RaftLog log = new JournaledRaftLog(
-                MEMBER,
-                properties,
-                () -> machine.snapshotIndex,
-                ReplicaLog.open(disk, DIRECTORY, journal, machine),
-                machine,
-                machine);
-        log.open(RaftLog.INVALID_LOG_INDEX, entry -> {});
+        return ReplicaLog.open(disk, DIRECTORY, journal, machine);
+    }
+
+    private RaftLog journaledLog(ReplicaLog saved, Machine machine) throws IOException {
+        RaftLog log = new JournaledRaftLog(MEMBER, properties, () -> machine.snapshotIndex, saved, machine, machine);
+        log.open(machine.snapshotIndex, entry -> {});
         return log;
     }
 
