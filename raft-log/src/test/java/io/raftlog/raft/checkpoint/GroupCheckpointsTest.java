@@ -45,6 +45,7 @@ class GroupCheckpointsTest {
     private Path folder;
 
     private RaftLogPolicy policy = POLICY;
+    private Duration electionTimeout = Duration.ofMillis(300);
     private RaftMember member;
     private @Nullable RaftHost host;
 
@@ -127,8 +128,7 @@ class GroupCheckpointsTest {
     }
 
     private void open() throws IOException {
-        var config =
-                new RaftHost.Config(1, folder.resolve("raft"), member.address(), Duration.ofMillis(300), NONE, policy);
+        var config = new RaftHost.Config(1, folder.resolve("raft"), member.address(), electionTimeout, NONE, policy);
         var opened = RaftHost.start(config, group -> new Machine());
         host = opened;
         // Add the group again, because a replica that stopped before its first entry has no configuration.
@@ -158,6 +158,30 @@ class GroupCheckpointsTest {
 
         assertThat(kept).isTrue();
         await().until(() -> !holdsFirstEntry());
+    }
+
+    @Test
+    void aLeaderKeepsItsLogForAMemberThatItIsStillAdding() throws Exception {
+        stop();
+        policy = new RaftLogPolicy(2 << 10, Duration.ofMillis(200), 1 << 20);
+        // Ratis gives up on a silent member after three election timeouts.
+        electionTimeout = Duration.ofMinutes(10);
+        failing = true;
+        open();
+        submit(1);
+        RaftHost leader = Objects.requireNonNull(host);
+        var absent = new RaftMember(2, LoopbackMembers.alone().address());
+        assertThat(leader.setMembers(GROUP, List.of(member, absent))).isNotNull();
+        await().until(() -> !leader.membership(GROUP).orElseThrow().joining().isEmpty());
+        failing = false;
+
+        // A purge follows each checkpoint, so the first one is over when the second checkpoint is durable.
+        for (int i = 0; i < 2; i++) {
+            submit(1);
+            await().until(() -> applied.get(applied.size() - 1).equals(durable));
+        }
+
+        assertThat(savedStartIndex()).isLessThanOrEqualTo(applied.get(0).index());
     }
 
     @Test
@@ -203,7 +227,11 @@ class GroupCheckpointsTest {
     }
 
     private boolean holdsFirstEntry() throws IOException {
+        return savedStartIndex() == 0;
+    }
+
+    private long savedStartIndex() throws IOException {
         Path directory = folder.resolve("raft").resolve(GROUP.toString());
-        return SavedLog.read(new LocalDisk(), directory).orElseThrow().startIndex() == 0;
+        return SavedLog.read(new LocalDisk(), directory).orElseThrow().startIndex();
     }
 }
