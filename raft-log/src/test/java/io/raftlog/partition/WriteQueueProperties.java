@@ -49,7 +49,7 @@ class WriteQueueProperties {
         }
     }
 
-    /** A task for the log worker: write {@code entry} or, if that is null, truncate from {@code truncateFrom}. */
+    /** A task for the writer: write {@code entry} or, if that is null, truncate from {@code truncateFrom}. */
     private record Task(@Nullable Entry entry, long truncateFrom) {}
 
     private SimulatedDisk disk;
@@ -157,7 +157,7 @@ class WriteQueueProperties {
         }
     }
 
-    /** Processes tasks as Ratis' log worker does, which flushes when the next task is not an entry. */
+    /** Processes tasks in order, and flushes when the next task is not an entry. */
     private void work(int amount) throws IOException {
         for (int i = 0; i < amount && !tasks.isEmpty(); i++) {
             Task task = tasks.remove(0);

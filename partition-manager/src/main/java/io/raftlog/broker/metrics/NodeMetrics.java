@@ -58,8 +58,8 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     public NodeMetrics(String clusterId, int nodeId, LatestMetadata images) {
         this.images = images;
         registry.config().commonTags("cluster", clusterId, "node", Integer.toString(nodeId));
-        // Disable the metric of threads by state, because it reads every thread several times. That takes 45 s for the
-        // 5,000 threads of 1,000 replicas.
+        // Disable the metric of threads by state, because it reads every thread several times. That takes 45 s for
+        // 5,000 threads.
         registry.config().meterFilter(MeterFilter.denyNameStartsWith("jvm.threads.states"));
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
