@@ -160,7 +160,8 @@ def tables(results, charts):
     if any(map(is_cold, results)):
         parts.append("† The warm-up of a round reached its time limit.")
     if any(map(is_disturbed, results)):
-        parts.append(f"‡ Other work took more than {MAX_FOREIGN_SHARE:.0%} of the machine in a round.")
+        parts.append(f"‡ In a round, more than {MAX_FOREIGN_SHARE:.0%} of the machine went to neither the nodes nor the client. "
+                     "That includes the kernel's writeback threads, and time that the machine's host took.")
     return "\n\n".join(parts)
 
 
