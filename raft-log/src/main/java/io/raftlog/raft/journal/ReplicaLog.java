@@ -11,7 +11,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -28,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicaLog {
     /**
-     * The journaled data after which the state machine's files are forced anyway. It bounds the time for which the
-     * journal's writer may have to wait when one of those files is rolled.
+     * The journaled data after which the state machine's files are forced in the background. Small steps keep the disk's
+     * queue short for the journal's own forces, and leave little to force when one of those files is rolled.
      */
-    private static final long MAX_UNFORCED_BYTES = 16 << 20;
+    static final long WRITEBACK_BYTES = 1 << 20;
 
     private final Disk disk;
     private final Path directory;
@@ -55,14 +54,15 @@ public final class ReplicaLog {
     private Optional<LogEntryProto> members;
     private boolean closed;
 
-    /** Held while the log is saved. If both locks are needed, this one is taken first. */
+    /** Held while the log is saved or written back. If both locks are needed, this one is taken first. */
     private final Object saveLock = new Object();
     /** Guarded by {@link #saveLock}. */
     private long savedSequence;
 
-    /** The last write of entry data. Used only by the journal's writer, as is {@link #unforcedBytes}. */
+    /** The last write of entry data. Used only by the journal's writer, as are the following fields. */
     private CompletableFuture<Void> dataWritten = CompletableFuture.completedFuture(null);
 
+    private CompletableFuture<Void> writeback = CompletableFuture.completedFuture(null);
     private long unforcedBytes;
 
     private ReplicaLog(Disk disk, Path directory, Journal journal, EntryData data, SavedLog saved) {
@@ -78,6 +78,8 @@ public final class ReplicaLog {
         this.sequence = saved.sequence();
         this.flushedSequence = sequence;
         this.savedSequence = sequence;
+        // The id is random, so evenly loaded logs do not all force their files at the same time.
+        this.unforcedBytes = Math.floorMod(id, WRITEBACK_BYTES);
     }
 
     /** Opens the log that is saved in a group's directory. The journal must have no later records of it. */
@@ -172,17 +174,34 @@ public final class ReplicaLog {
      *
      * @param maxJournaledBytes the largest entry data that the batch has a copy of
      */
-    void writeData(List<Append> appends, int maxJournaledBytes, Executor forces) {
+    void writeData(List<Append> appends, int maxJournaledBytes, Journal.Threads threads) {
         boolean journaled = true;
         for (Append append : appends) {
             journaled &= append.data().size() <= maxJournaledBytes;
             unforcedBytes += append.data().size();
         }
-        if (!journaled || unforcedBytes > MAX_UNFORCED_BYTES) {
+        if (!journaled) {
             unforcedBytes = 0;
-            dataWritten = dataWritten.thenRunAsync(() -> writeAndForce(appends), forces);
-        } else {
-            dataWritten = dataWritten.thenRun(() -> write(appends));
+            dataWritten = dataWritten.thenRunAsync(() -> writeAndForce(appends), threads.forces());
+            return;
+        }
+        dataWritten = dataWritten.thenRun(() -> write(appends));
+        if (unforcedBytes >= WRITEBACK_BYTES && writeback.isDone()) {
+            unforcedBytes %= WRITEBACK_BYTES;
+            writeback = dataWritten.thenRunAsync(this::writeBack, threads.saves());
+        }
+    }
+
+    /** No append waits for this force. The lock keeps the state machine's files open, because a close needs it too. */
+    private void writeBack() {
+        synchronized (saveLock) {
+            try {
+                if (!isClosed()) {
+                    data.forceData();
+                }
+            } catch (RuntimeException e) {
+                journal.fail(e, List.of());
+            }
         }
     }
 
@@ -334,8 +353,12 @@ public final class ReplicaLog {
         }
     }
 
-    private synchronized void requireOpen() throws IOException {
-        if (closed) {
+    private synchronized boolean isClosed() {
+        return closed;
+    }
+
+    private void requireOpen() throws IOException {
+        if (isClosed()) {
             throw new IOException("the Raft log in " + directory + " is closed");
         }
     }

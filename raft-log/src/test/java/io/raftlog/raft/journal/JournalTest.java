@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -26,6 +27,7 @@ class JournalTest {
     private static final Path FIRST_FILE = DIRECTORY.resolve("test.0");
     private static final ByteString SMALL = ByteString.copyFrom(new byte[100]);
     private static final ByteString LARGE = ByteString.copyFrom(new byte[Journal.MAX_DATA_BYTES + 1]);
+    private static final long APPENDS_PER_WRITEBACK = ReplicaLog.WRITEBACK_BYTES / Journal.MAX_DATA_BYTES;
 
     private final SimulatedDisk disk = new SimulatedDisk();
     private final ArrayDeque<Runnable> writer = new ArrayDeque<>();
@@ -33,30 +35,16 @@ class JournalTest {
     private final ArrayDeque<Runnable> saves = new ArrayDeque<>();
     private final List<String> halts = new ArrayList<>();
     private final List<ReplicaLog> logs = new ArrayList<>();
-    private final Journal journal = new Journal(
-            disk,
-            DIRECTORY.resolve("test"),
-            FILE_BYTES,
-            new Journal.Threads(writer::add, forces::add, saves::add),
-            this::halt);
+    private final Journal journal = journal("test", FILE_BYTES);
     private Runnable whileHalting = () -> {};
+    private Runnable whileForcingData = () -> {};
     private int dataForces;
 
     @BeforeEach
     void openLogs() throws IOException {
         disk.createDirectories(DIRECTORY);
         for (int id = 0; id < LOGS; id++) {
-            disk.createDirectories(directoryOf(id));
-            new SavedLog(id, 0, 0, List.of(), Optional.empty()).write(disk, directoryOf(id));
-            logs.add(ReplicaLog.open(disk, directoryOf(id), journal, new EntryData() {
-                @Override
-                public void writeData(long index) {}
-
-                @Override
-                public void forceData() {
-                    dataForces++;
-                }
-            }));
+            open(id, journal);
         }
     }
 
@@ -94,6 +82,59 @@ class JournalTest {
         assertThat(behind).isCompletedWithValue(1L);
         assertThat(large).isCompletedWithValue(0L);
         assertThat(disk.contentOf(FIRST_FILE).length).isLessThan(FILE_BYTES);
+    }
+
+    @Test
+    void journaledDataIsForcedInTheBackgroundAndNoAppendWaitsForThat() throws IOException {
+        int log = open(0, journal("roomy", Long.MAX_VALUE));
+
+        for (int step = 1; step <= 3; step++) {
+            appendLargestJournaled(log, step * APPENDS_PER_WRITEBACK);
+
+            assertThat(saves).as("waiting forces").hasSize(1);
+            run(saves);
+            assertThat(dataForces).isEqualTo(step);
+        }
+    }
+
+    @Test
+    void evenlyLoadedLogsForceTheirDataAtDifferentTimes() throws IOException {
+        Journal roomy = journal("roomy", Long.MAX_VALUE);
+        List<Integer> both = List.of(open(0, roomy), open(ReplicaLog.WRITEBACK_BYTES / 2, roomy));
+
+        for (int half = 1; half <= 4; half++) {
+            both.forEach(log -> appendLargestJournaled(log, APPENDS_PER_WRITEBACK / 2));
+            run(saves);
+
+            assertThat(dataForces).isEqualTo(half);
+        }
+    }
+
+    @Test
+    void aFailedForceInTheBackgroundHaltsTheNode() throws IOException {
+        int log = open(0, journal("roomy", Long.MAX_VALUE));
+        appendLargestJournaled(log, APPENDS_PER_WRITEBACK);
+        whileForcingData = () -> {
+            throw new UncheckedIOException(new IOException("the disk is gone"));
+        };
+
+        run(saves);
+
+        assertThat(halts).containsExactly("writing the Raft log failed: the disk is gone");
+        assertThat(append(log, SMALL)).isCompletedExceptionally();
+    }
+
+    @Test
+    void theFilesOfAClosedLogAreNotForced() throws IOException {
+        int log = open(0, journal("roomy", Long.MAX_VALUE));
+        appendLargestJournaled(log, APPENDS_PER_WRITEBACK);
+        logs.get(log).close();
+        dataForces = 0;
+
+        assertThat(saves).isNotEmpty();
+        run(saves);
+
+        assertThat(dataForces).isZero();
     }
 
     @Test
@@ -246,6 +287,38 @@ class JournalTest {
         assertThat(next).isCompletedWithValue(42L);
         assertThat(logs.get(0).flushIndex()).isEqualTo(42);
         assertThat(recoveredEnds()).containsExactly(43L, 0L, 0L);
+    }
+
+    private Journal journal(String name, long fileBytes) {
+        var threads = new Journal.Threads(writer::add, forces::add, saves::add);
+        return new Journal(disk, DIRECTORY.resolve(name), fileBytes, threads, this::halt);
+    }
+
+    /** Opens an empty log, and returns its position in {@link #logs}. */
+    private int open(long id, Journal shared) throws IOException {
+        Path directory = directoryOf(logs.size());
+        disk.createDirectories(directory);
+        new SavedLog(id, 0, 0, List.of(), Optional.empty()).write(disk, directory);
+        logs.add(ReplicaLog.open(disk, directory, shared, new EntryData() {
+            @Override
+            public void writeData(long index) {}
+
+            @Override
+            public void forceData() {
+                whileForcingData.run();
+                dataForces++;
+            }
+        }));
+        return logs.size() - 1;
+    }
+
+    /** Each append must complete with the writer alone. */
+    private void appendLargestJournaled(int log, long count) {
+        for (long i = 0; i < count; i++) {
+            CompletableFuture<Long> append = append(log, LARGE.substring(1));
+            run(writer);
+            assertThat(append).isCompleted();
+        }
     }
 
     private void halt(String reason, Throwable cause) {
