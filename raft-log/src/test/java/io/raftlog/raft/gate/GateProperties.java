@@ -7,6 +7,7 @@ import io.raftlog.log.disk.ForwardingDisk;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
+import io.raftlog.raft.gate.DurableMarkContent.At;
 import io.raftlog.raft.gate.GateVerdict.Open;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -90,11 +91,12 @@ class GateProperties {
             @ForAll("termSizes") List<Integer> sizes,
             @ForAll("mutations") List<Mutation> mutations,
             @ForAll int savedSeed,
-            @ForAll int markSeed)
+            @ForAll int markSeed,
+            @ForAll int forcedSeed)
             throws IOException {
         var log = new SyntheticRaftLog(group, 0, sizes);
         log.journaledAfter(Math.floorMod(savedSeed, log.entries.size()));
-        EntryPosition mark = mark(log, markSeed);
+        At mark = mark(log, markSeed, forcedSeed);
 
         for (Mutation mutation : mutations) {
             apply(mutation, mutation.file() == 0 ? log.saved() : log.journal(), 0);
@@ -103,7 +105,7 @@ class GateProperties {
         if (examine(mark) instanceof Open open) {
             open.log().write(DISK, group);
             List<LogEntryProto> after = open.log().entries();
-            assertThat(after).hasSizeGreaterThan((int) mark.index());
+            assertThat(after).hasSizeGreaterThanOrEqualTo(required(mark));
             assertThat(log.entries.subList(0, after.size())).isEqualTo(after);
             // A crash may come before the journal is deleted.
             assertThat(examine(mark)).isEqualTo(new Open(open.log(), Optional.empty()));
@@ -114,14 +116,15 @@ class GateProperties {
     void damageBeyondTheMarkNeverKeepsAReplicaFromOpening(
             @ForAll("termSizes") List<Integer> sizes,
             @ForAll("mutations") List<Mutation> mutations,
-            @ForAll int markSeed)
+            @ForAll int markSeed,
+            @ForAll int forcedSeed)
             throws IOException {
         var log = new SyntheticRaftLog(group, 0, sizes).journaledAfter(0);
-        EntryPosition mark = mark(log, markSeed);
+        At mark = mark(log, markSeed, forcedSeed);
 
         for (Mutation mutation : mutations) {
             if (mutation.kind() != Kind.DELETE) {
-                apply(mutation, log.journal(), log.recordEnds.get((int) mark.index()));
+                apply(mutation, log.journal(), log.recordEnds.get(required(mark) - 1));
             }
         }
 
@@ -140,7 +143,7 @@ class GateProperties {
                 damaged[at] ^= (byte) (1 << at % Byte.SIZE);
                 Files.write(file, damaged);
 
-                if (examine(mark(log, 7)) instanceof Open) {
+                if (examine(mark(log, 7, 0)) instanceof Open) {
                     assertThat(SyntheticRaftLog.scan(group, EntryPosition.NONE)
                                     .log()
                                     .entries())
@@ -156,19 +159,23 @@ class GateProperties {
                 .isEqualTo(log.recordEnds.get(3));
     }
 
-    private static EntryPosition mark(SyntheticRaftLog log, int seed) {
-        LogEntryProto entry = log.entries.get(Math.floorMod(seed, log.entries.size()));
-        return new EntryPosition(entry.getTerm(), entry.getIndex());
+    private static At mark(SyntheticRaftLog log, int committedSeed, int forcedSeed) {
+        LogEntryProto entry = log.entries.get(Math.floorMod(committedSeed, log.entries.size()));
+        return new At(
+                new EntryPosition(entry.getTerm(), entry.getIndex()),
+                SyntheticRaftLog.ID,
+                Math.floorMod(forcedSeed, log.entries.size() + 1));
     }
 
-    private GateVerdict examine(EntryPosition mark) throws IOException {
+    /** The number of entries that are committed or forced according to the mark. */
+    private static int required(At mark) {
+        return (int) Math.max(mark.entry().index() + 1, mark.sequence());
+    }
+
+    private GateVerdict examine(At mark) throws IOException {
         return GateDecision.decide(
                 SyntheticRaftLog.scan(group, EntryPosition.NONE),
-                new LogLowerBounds(
-                        new DurableMarkContent.At(mark),
-                        MachineContent.NOTHING,
-                        Optional.empty(),
-                        ReplicaHistory.UNKNOWN));
+                new LogLowerBounds(mark, MachineContent.NOTHING, Optional.empty(), ReplicaHistory.UNKNOWN));
     }
 
     /** @param from the position before which no byte is changed */

@@ -21,7 +21,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** Writes the files of a Raft log without running a replica. */
 final class SyntheticRaftLog {
-    private static final long ID = 35;
+    static final long ID = 35;
+
     private static final Disk DISK = new ForwardingDisk();
 
     final Path group;
