@@ -193,7 +193,8 @@ class JournalSimulationProperties {
             this.id = new PartitionId(PartitionId.toTopicId(new UUID(3, 3L << 32)), number);
             this.directory = Path.of("/raft-" + number);
             node.disk.createDirectories(directory);
-            new SavedLog(number, 0, 0, List.of(), Optional.empty()).write(node.disk, directory);
+            // An id just below a multiple of the writeback step has the segment forced soon after each start.
+            new SavedLog(-1 - 200L * number, 0, 0, List.of(), Optional.empty()).write(node.disk, directory);
         }
 
         private PartitionStateMachine machine() {

@@ -46,8 +46,8 @@ public final class Journal implements AutoCloseable {
 
     /**
      * @param writer writes the batches; it gets one task at a time
-     * @param forces writes and forces the entry data that is not journaled
-     * @param saves saves the logs of a full file, and forces journaled data in the background
+     * @param forces writes and forces the entry data that is not journaled, and forces the rest in the background
+     * @param saves saves the logs of a full file
      */
     public record Threads(Executor writer, Executor forces, Executor saves) {}
 
@@ -156,7 +156,7 @@ public final class Journal implements AutoCloseable {
             byLog.computeIfAbsent(append.log(), log -> new ArrayList<>()).add(append);
             target.logs.put(append.log(), append.flushed());
         }
-        byLog.forEach((log, appends) -> log.writeData(appends, maxDataBytes, threads));
+        byLog.forEach((log, appends) -> log.writeData(appends, maxDataBytes, threads.forces()));
         appendAndForce(target, records);
         byLog.forEach((log, appends) -> log.journaled(appends.get(appends.size() - 1)));
     }

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -63,7 +64,8 @@ public final class ReplicaLog {
     private CompletableFuture<Void> dataWritten = CompletableFuture.completedFuture(null);
 
     private CompletableFuture<Void> writeback = CompletableFuture.completedFuture(null);
-    private long unforcedBytes;
+    /** Counts towards the next writeback. Other forces do not reset it, because that would align the logs. */
+    private long journaledBytes;
 
     private ReplicaLog(Disk disk, Path directory, Journal journal, EntryData data, SavedLog saved) {
         this.disk = disk;
@@ -79,7 +81,7 @@ public final class ReplicaLog {
         this.flushedSequence = sequence;
         this.savedSequence = sequence;
         // The id is random, so evenly loaded logs do not all force their files at the same time.
-        this.unforcedBytes = Math.floorMod(id, WRITEBACK_BYTES);
+        this.journaledBytes = Math.floorMod(id, WRITEBACK_BYTES);
     }
 
     /** Opens the log that is saved in a group's directory. The journal must have no later records of it. */
@@ -174,25 +176,26 @@ public final class ReplicaLog {
      *
      * @param maxJournaledBytes the largest entry data that the batch has a copy of
      */
-    void writeData(List<Append> appends, int maxJournaledBytes, Journal.Threads threads) {
+    void writeData(List<Append> appends, int maxJournaledBytes, Executor forces) {
         boolean journaled = true;
+        long bytes = 0;
         for (Append append : appends) {
             journaled &= append.data().size() <= maxJournaledBytes;
-            unforcedBytes += append.data().size();
+            bytes += append.data().size();
         }
         if (!journaled) {
-            unforcedBytes = 0;
-            dataWritten = dataWritten.thenRunAsync(() -> writeAndForce(appends), threads.forces());
+            dataWritten = dataWritten.thenRunAsync(() -> writeAndForce(appends), forces);
             return;
         }
         dataWritten = dataWritten.thenRun(() -> write(appends));
-        if (unforcedBytes >= WRITEBACK_BYTES && writeback.isDone()) {
-            unforcedBytes %= WRITEBACK_BYTES;
-            writeback = dataWritten.thenRunAsync(this::writeBack, threads.saves());
+        journaledBytes += bytes;
+        if (journaledBytes >= WRITEBACK_BYTES && writeback.isDone()) {
+            journaledBytes %= WRITEBACK_BYTES;
+            writeback = dataWritten.thenRunAsync(this::writeBack, forces);
         }
     }
 
-    /** No append waits for this force. The lock keeps the state machine's files open, because a close needs it too. */
+    /** The lock keeps the state machine's files open, because a close needs it too. */
     private void writeBack() {
         synchronized (saveLock) {
             try {

@@ -91,8 +91,8 @@ class JournalTest {
         for (int step = 1; step <= 3; step++) {
             appendLargestJournaled(log, step * APPENDS_PER_WRITEBACK);
 
-            assertThat(saves).as("waiting forces").hasSize(1);
-            run(saves);
+            assertThat(forces).as("waiting forces").hasSize(1);
+            run(forces);
             assertThat(dataForces).isEqualTo(step);
         }
     }
@@ -101,10 +101,14 @@ class JournalTest {
     void evenlyLoadedLogsForceTheirDataAtDifferentTimes() throws IOException {
         Journal roomy = journal("roomy", Long.MAX_VALUE);
         List<Integer> both = List.of(open(0, roomy), open(ReplicaLog.WRITEBACK_BYTES / 2, roomy));
+        both.forEach(log -> assertThat(append(log, LARGE)).isNotDone());
+        run(writer);
+        run(forces);
+        dataForces = 0;
 
         for (int half = 1; half <= 4; half++) {
             both.forEach(log -> appendLargestJournaled(log, APPENDS_PER_WRITEBACK / 2));
-            run(saves);
+            run(forces);
 
             assertThat(dataForces).isEqualTo(half);
         }
@@ -118,7 +122,7 @@ class JournalTest {
             throw new UncheckedIOException(new IOException("the disk is gone"));
         };
 
-        run(saves);
+        run(forces);
 
         assertThat(halts).containsExactly("writing the Raft log failed: the disk is gone");
         assertThat(append(log, SMALL)).isCompletedExceptionally();
@@ -131,8 +135,8 @@ class JournalTest {
         logs.get(log).close();
         dataForces = 0;
 
-        assertThat(saves).isNotEmpty();
-        run(saves);
+        assertThat(forces).isNotEmpty();
+        run(forces);
 
         assertThat(dataForces).isZero();
     }
