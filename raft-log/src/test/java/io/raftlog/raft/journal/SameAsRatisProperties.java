@@ -137,6 +137,7 @@ class SameAsRatisProperties {
             }
             case 3 -> {
                 machine.snapshotIndex = next + random.nextInt(3);
+                machine.purgedIndex = machine.snapshotIndex;
                 return log.onSnapshotInstalled(machine.snapshotIndex);
             }
             case 4, APPEND -> {
@@ -144,8 +145,13 @@ class SameAsRatisProperties {
             }
             case 6, 7 -> {
                 // The last committed entry stays, as in RaftLogPurge.
-                machine.snapshotIndex = Math.max(machine.snapshotIndex, uncommitted - 1);
-                return log.purge(uncommitted - 2 - random.nextInt(3));
+                long index = uncommitted - 2 - random.nextInt(3);
+                // Only a purge with work to do reads the snapshot index, and Ratis' inexact purge leaves work.
+                if (index > machine.purgedIndex) {
+                    machine.snapshotIndex = Math.max(machine.snapshotIndex, uncommitted - 1);
+                    machine.purgedIndex = index;
+                }
+                return log.purge(index);
             }
             default -> {
                 // A leader's request repeats some entries, and continues with entries of its own term.
@@ -249,6 +255,7 @@ class SameAsRatisProperties {
             implements JournaledRaftLog.Replica, EntryData, LogOwner {
         final List<String> calls = new ArrayList<>();
         long snapshotIndex = RaftLog.INVALID_LOG_INDEX;
+        long purgedIndex = RaftLog.INVALID_LOG_INDEX;
 
         @Override
         public CompletableFuture<?> write(LogEntryProto entry, TransactionContext context) {
