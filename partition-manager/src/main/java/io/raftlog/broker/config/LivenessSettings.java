@@ -44,9 +44,12 @@ public record LivenessSettings(Duration heartbeatInterval, Duration suspectAfter
         return suspectAfter.toMillis();
     }
 
-    /** Returns the time allowed for reconnecting a broken heartbeat stream. */
+    /**
+     * Returns the time allowed for reconnecting a broken heartbeat stream. It grows with {@code suspectAfter}, because
+     * what delays heartbeats also delays a TLS handshake.
+     */
     public long reconnectTimeoutMs() {
-        return 2 * heartbeatInterval.toMillis();
+        return Math.max(2 * heartbeatInterval.toMillis(), silenceMs() / 3);
     }
 
     /** Returns how long a Raft log must stay unchanged before it is compared with the logs of other replicas. */

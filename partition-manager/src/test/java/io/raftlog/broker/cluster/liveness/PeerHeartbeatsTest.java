@@ -51,6 +51,16 @@ class PeerHeartbeatsTest {
     }
 
     @Test
+    void aLongerSilenceAlsoAllowsASlowerReconnect() {
+        var patient = new PeerHeartbeats(LivenessSettings.of(Duration.ofSeconds(9)), 0);
+        patient.onHeartbeat(7, 1_000);
+        patient.broken("reset", 1_000);
+
+        assertThat(patient.signal(3_999)).isEqualTo(PeerSignal.HEARD);
+        assertThat(patient.signal(4_000)).isEqualTo(PeerSignal.GONE);
+    }
+
+    @Test
     void aRefusedConnectionIsProofAtOnce() {
         heartbeats.onHeartbeat(7, 1_000);
         heartbeats.broken("reset", 1_050);

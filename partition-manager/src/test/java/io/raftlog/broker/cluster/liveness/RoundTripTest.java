@@ -21,8 +21,9 @@ class RoundTripTest {
     private static final int OTHER = 3;
     private static final List<ElectableReplica> REPLICAS = List.of(
             new ElectableReplica(new UUID(7, 7), LEADER, Set.of(1, 2, 3), new EntryPosition(4, 9), false, false));
+    private static final LivenessSettings SETTINGS = LivenessSettings.of(Duration.ofMinutes(1));
 
-    private final FailureDetector detector = new FailureDetector(2, LivenessSettings.of(Duration.ofMinutes(1)));
+    private final FailureDetector detector = new FailureDetector(2, SETTINGS);
 
     RoundTripTest() {
         detector.monitor(Set.of(LEADER, OTHER), 0);
@@ -60,7 +61,8 @@ class RoundTripTest {
 
         detector.broken(LEADER, "reset", 0);
 
-        assertThat(detector.peerHealth(450).get(0).state()).isEqualTo(state);
+        long lateMs = SETTINGS.reconnectTimeoutMs() + 250;
+        assertThat(detector.peerHealth(lateMs).get(0).state()).isEqualTo(state);
     }
 
     @ParameterizedTest
