@@ -39,6 +39,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -227,6 +229,25 @@ class KafkaProtocolTest {
         }
 
         assertThat(logger.isDebugEnabled()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SET,INVALID_REQUEST", "SUBTRACT,INVALID_CONFIG"})
+    void anImpossibleOperationIsReportedBeforeAnEmptyTopicName(AlterConfigOp.OpType type, Errors expected)
+            throws Exception {
+        var resource = new ConfigResource(ConfigResource.Type.TOPIC, "");
+        var change = new AlterConfigOp(new ConfigEntry("preallocate", "true"), type);
+        var request =
+                new IncrementalAlterConfigsRequest.Builder(List.of(resource), Map.of(resource, List.of(change)), false);
+
+        try (RawKafkaClient client = connect()) {
+            AbstractResponse response = client.call(
+                    ApiKeys.INCREMENTAL_ALTER_CONFIGS,
+                    (short) 1,
+                    request.build().data());
+
+            assertThat(response.errorCounts()).containsOnlyKeys(expected);
+        }
     }
 
     @Test

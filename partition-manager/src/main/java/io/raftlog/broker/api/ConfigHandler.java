@@ -69,7 +69,6 @@ public final class ConfigHandler {
     public CompletableFuture<?> alterTopic(
             Caller caller, String name, ConfigChange change, boolean validateOnly, RequestMetadata request) {
         RequestException.throwIfPresent(api.notReady(caller));
-        requireName("topic", name);
         return request.image(local -> !change.isRelative() && local.topic(name).isPresent())
                 .thenCompose(image -> topics.alter(caller, topicChange(name, change, validateOnly, image), List.of()));
     }
@@ -80,6 +79,7 @@ public final class ConfigHandler {
                 change.delta(topic.isPresent() ? topic.get().configs() : Map.of(), TOPIC_DEFINITIONS);
         if (topic.isEmpty()) {
             // As in Kafka, the error for an invalid name or value takes precedence over the error for a missing topic.
+            requireName("topic", name);
             RequestException.throwIfPresent(Names.check("topic name", name));
             RequestException.throwIfPresent(TopicConfigs.check(delta.set(), 1));
         }
