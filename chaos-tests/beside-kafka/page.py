@@ -46,7 +46,7 @@ median of the rounds, followed by their range. An MB has 1,000,000 bytes of valu
   `receive.buffer.bytes=-1`, because its defaults are slower.
 * One cluster runs at a time. The systems take turns, on new nodes in each round.
 * A row is repeated in steps of {step} s until it is warm: a step gains less than {gain:.0%} on the best before it, and the JIT
-  compilers use less than {compilers:.0%} of the CPU time. The next step is the result.
+  compilers use less than {compilers:.0%} of the CPU time. The next step is the result, if they stay below that share.
 * An outage begins with `kill -9`. If all nodes are killed, they are started again at once. It ends when Kafka's admin client
   has the end offset of every partition.
 
