@@ -16,6 +16,7 @@ import java.util.Properties;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
@@ -31,6 +32,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -116,12 +119,13 @@ public final class Load {
 
     private void replaceTopic(int count) throws Exception {
         if (topics > 0) {
-            admin.deleteTopics(List.of(topic())).all().get();
+            awaitChange(admin.deleteTopics(List.of(topic())).all(), UnknownTopicOrPartitionException.class);
         }
         topics++;
         partitions = count;
         try {
-            admin.createTopics(List.of(new NewTopic(topic(), count, NODES))).all().get();
+            var newTopic = new NewTopic(topic(), count, NODES);
+            awaitChange(admin.createTopics(List.of(newTopic)).all(), TopicExistsException.class);
         } catch (ExecutionException e) {
             // The creation of many partitions continues after the request has timed out.
             requireRetriable(e);
@@ -130,6 +134,17 @@ public final class Load {
         // Kafka names leaders before they serve. One that refuses a producer's first batch and accepts the second
         // refuses the first for ever.
         awaitServed();
+    }
+
+    /** The admin client retries when the controller changes, and gets an error if its first attempt had succeeded. */
+    private static void awaitChange(Future<Void> change, Class<? extends Exception> alreadyDone) throws Exception {
+        try {
+            change.get();
+        } catch (ExecutionException e) {
+            if (!alreadyDone.isInstance(e.getCause())) {
+                throw e;
+            }
+        }
     }
 
     private void awaitServed() throws Exception {
