@@ -2,6 +2,7 @@
 
 import csv
 import math
+from collections import Counter
 from statistics import median
 from typing import Callable, NamedTuple
 from xml.sax.saxutils import escape
@@ -25,7 +26,7 @@ raftlog acknowledges a record after an fsync on a majority. *Kafka with fsync* h
 matches that guarantee. *Kafka, page cache* has Kafka's default, which acknowledges records that are only in memory.
 
 Unless a row says otherwise, it has 8 partitions, records of 1 KiB without keys, and batches of 64 KiB. A figure is the
-median of the rounds, followed by their range. An MB has 1,000,000 bytes of values.
+median of {rounds} rounds, followed by their range. An MB has 1,000,000 bytes of values.
 
 ## Where raftlog loses
 
@@ -214,6 +215,7 @@ def write(file, directory):
     def distinct(field, systems=None):
         return " and ".join(sorted({each[field] for each in results if not systems or each["system"] in systems}))
 
+    rounds = Counter((each["row"], each["system"], each["client"]) for each in results).values()
     (directory / "benchmarks").mkdir(parents=True, exist_ok=True)
     (directory / "benchmarks" / "results.csv").write_text(file.read_text())
     for section in SECTIONS:
@@ -222,4 +224,4 @@ def write(file, directory):
     (directory / "benchmarks.md").write_text(PAGE.format(
         raftlog=distinct("version", ["raftlog"]), kafka=distinct("version", KAFKAS), dates=distinct("date"),
         machine=distinct("machine"), step=distinct("step_s"), gain=MAX_GAIN, compilers=MAX_COMPILER_SHARE,
-        losses=losses(results), tables=tables(results, charts=True)))
+        rounds=" or ".join(map(str, sorted(set(rounds)))), losses=losses(results), tables=tables(results, charts=True)))
