@@ -88,6 +88,25 @@ SECTIONS = [
 ]
 
 
+# The panels of the README's chart: a title, a unit, a row and a field. The last one shows a weakness of raftlog.
+SUMMARY = [
+    ("Writing, 8 partitions", "MB/s, more is better", "8-partitions", "mb_s"),
+    ("Median latency, 1,000/s", "ms, less is better", "1000-a-second", "p50_ms"),
+    ("Outage, one node killed", "s, less is better; 1,000 partitions", "failover", "seconds"),
+    ("Outage, all nodes killed", "s, less is better; 1,000 partitions", "restart", "seconds"),
+]
+
+# The chart has a background of its own, because the theme of the page around it may differ from the system's.
+SUMMARY_STYLE = """<style>
+.card { fill: #ffffff; stroke: #d1d9e0 } text { fill: #1f2328 } .note { fill: #59636e; font-size: 11px }
+.ours { fill: #0072b2 } .theirs { fill: #a5adb7 }
+@media (prefers-color-scheme: dark) {
+.card { fill: #0d1117; stroke: #3d444d } text { fill: #f0f6fc } .note { fill: #9198a1 }
+.ours { fill: #56b4e9 } .theirs { fill: #656c76 }
+}
+</style>"""
+
+
 def read(file):
     with open(file) as lines:
         return list(csv.DictReader(lines))
@@ -208,6 +227,32 @@ def chart(section, table, pairs):
                       f'<rect {size} fill="white"/>', *shapes, "</svg>\n"])
 
 
+def summary(results):
+    """Draws the README's chart: the medians of a few rows, with Kafka's client on every system."""
+    systems = {"raftlog": "raftlog (always fsync)", **KAFKAS}
+    left, panel, longest, top, line = 156, 190, 132, 56, 24
+    width, height = left + panel * len(SUMMARY) + 4, top + line * len(systems) + 30
+    shapes = [f'<rect class="card" x="0.5" y="0.5" width="{width - 1}" height="{height - 1}" rx="6"/>']
+    shapes += [f'<text x="16" y="{top + line * index + 13}">{name}</text>' for index, name in enumerate(systems.values())]
+    for column, (title, unit, row, field) in enumerate(SUMMARY):
+        x = left + panel * column
+        shapes += [f'<text x="{x}" y="26" font-weight="bold">{title}</text>', f'<text class="note" x="{x}" y="43">{unit}</text>']
+        medians = [median(values(rounds_of(results, row, system), field)) for system in systems]
+        for index, figure in enumerate(medians):
+            y, length = top + line * index, max(1, round(longest * figure / max(medians)))
+            shapes += [f'<rect class="{"theirs" if index else "ours"}" x="{x}" y="{y}" width="{length}" height="17" rx="2"/>',
+                       f'<text x="{x + length + 6}" y="{y + 13}">{number(figure)}</text>']
+    kafka = next(each for each in results if each["system"] in KAFKAS)
+    shapes.append(f'<text class="note" x="16" y="{height - 13}">Kafka {kafka["version"]}, and its Java client on all three. '
+                  f'Three nodes and the client share one machine with {escape(kafka["machine"])}.</text>')
+    return "\n".join([f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}" '
+                      'font-family="Helvetica, Arial, sans-serif" font-size="13">', SUMMARY_STYLE, *shapes, "</svg>\n"])
+
+
+def rounds_of(results, row, system):
+    return [each for each in results if (each["row"], each["system"], each["client"]) == (row, system, "kafka")]
+
+
 def write(file, directory):
     """Writes the page, and beside it a directory with the charts and a copy of the results."""
     results = read(file)
@@ -221,6 +266,8 @@ def write(file, directory):
     for section in SECTIONS:
         if table := cells(results, section):
             (directory / section.chart).write_text(chart(section, table, series(results)))
+    if all(rounds_of(results, row, system) for _, _, row, _ in SUMMARY for system in ("raftlog", *KAFKAS)):
+        (directory / "benchmarks" / "summary.svg").write_text(summary(results))
     (directory / "benchmarks.md").write_text(PAGE.format(
         raftlog=distinct("version", ["raftlog"]), kafka=distinct("version", KAFKAS), dates=distinct("date"),
         machine=distinct("machine"), step=distinct("step_s"), gain=MAX_GAIN, compilers=MAX_COMPILER_SHARE,
