@@ -48,6 +48,9 @@
     <micrometer.version>1.17.3</micrometer.version>
     <jackson.version>2.22.4</jackson.version>
     <picocli.version>4.7.7</picocli.version>
+    <jte.version>3.2.5</jte.version>
+    <!-- The console's Exchange class has this version in a path. -->
+    <htmx.version>2.0.8</htmx.version>
     <progressbar.version>0.10.2</progressbar.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jna.version>5.18.1</jna.version>
@@ -320,6 +323,16 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>gg.jte</groupId>
+        <artifactId>jte-runtime</artifactId>
+        <version>${jte.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>htmx.org</artifactId>
+        <version>${htmx.version}</version>
       </dependency>
       <dependency>
         <groupId>me.tongfei</groupId>

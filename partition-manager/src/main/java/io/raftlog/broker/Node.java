@@ -22,6 +22,7 @@ import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tls.TlsFiles;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -33,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import javax.net.ssl.KeyManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -183,10 +185,27 @@ public final class Node implements AutoCloseable {
         ClusterAuthority authority =
                 ClusterAuthority.read(files.get().authority().orElseThrow());
         CertifiedKey admin = authority.issueAdmin(Instant.now());
-        List<X509Certificate> trusted = new ArrayList<>(authority.certificates());
+        return Optional.of(new AdminLogin(trusted(), admin.key(), admin.chain()));
+    }
+
+    /**
+     * Returns the certificates that vouch for the nodes' client ports; empty if the node has no keys. Blocks.
+     *
+     * @throws IOException if a file cannot be read
+     */
+    public List<X509Certificate> trusted() throws IOException {
         // With tls.certificate, the ports show certificates of another CA, which this node's chain may include.
-        trusted.addAll(security.serverChain());
-        return Optional.of(new AdminLogin(trusted, admin.key(), admin.chain()));
+        List<X509Certificate> trusted = new ArrayList<>(security.serverChain());
+        Optional<Path> authority = config.tls().files().flatMap(TlsFiles::authority);
+        if (authority.isPresent()) {
+            trusted.addAll(ClusterAuthority.read(authority.get()).certificates());
+        }
+        return trusted;
+    }
+
+    /** The key manager of the client ports, which follows renewals; empty if the node has no keys. */
+    public Optional<KeyManager> keyManager() {
+        return security.hasKeys() ? Optional.of(security.keyManager()) : Optional.empty();
     }
 
     /** @param check called for each request to {@code /health/cluster}, if there is an HTTP listener */

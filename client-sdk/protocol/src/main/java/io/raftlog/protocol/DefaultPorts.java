@@ -7,6 +7,7 @@ package io.raftlog.protocol;
 public final class DefaultPorts {
     public static final int CLIENT = 9401;
     public static final int KAFKA = 9092;
+    public static final int CONSOLE = 9400;
     public static final int HTTP = 9480;
     public static final int RAFT = 9501;
 

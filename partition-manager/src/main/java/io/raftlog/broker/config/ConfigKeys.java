@@ -30,6 +30,9 @@ public final class ConfigKeys {
     static final String LISTENER_SECURITY = "listener.<name>.security";
 
     public static final String HTTP_LISTEN = "http.listen";
+    static final String CONSOLE_LISTEN = "console.listen";
+    static final String CONSOLE_ACCESS = "console.access";
+    static final String CONSOLE_HOSTS = "console.hosts";
     public static final String ADMIN_PASSWORD_FILE = "security.admin.password.file";
     static final String SUPERUSERS = "security.superusers";
     static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
@@ -207,6 +210,29 @@ public final class ConfigKeys {
                     "Address on which this node serves health checks and Prometheus metrics: 127.0.0.1:9480."
                             + " Health checks are open to all. Once security is enforced, metrics need HTTPS and a login."
                             + " Empty: no HTTP listener.")
+            .define(
+                    CONSOLE_LISTEN,
+                    STRING,
+                    "",
+                    ConfigRules.listenAddressOrNone(),
+                    HIGH,
+                    "Address on which this node serves the web console: 127.0.0.1:9400. A node with keys uses HTTPS,"
+                            + " except on loopback. Empty: no console.")
+            .define(
+                    CONSOLE_ACCESS,
+                    STRING,
+                    "",
+                    ConfigDef.ValidString.in("", "status", "records", "change"),
+                    MEDIUM,
+                    "What the console offers: status shows no records, records changes nothing, change allows all that"
+                            + " a user's permissions do. Empty: change on loopback, and status elsewhere.")
+            .define(
+                    CONSOLE_HOSTS,
+                    STRING,
+                    "",
+                    MEDIUM,
+                    "Further host names under which browsers reach the console, separated by commas. The node's own"
+                            + " names, localhost and IP addresses need no entry.")
             .define(
                     RAFT_LISTEN,
                     STRING,

@@ -46,6 +46,7 @@ public record NodeConfig(
         Addresses addresses,
         Optional<KafkaListenerConfig> kafka,
         Optional<NodeAddress> http,
+        Optional<Console> console,
         TlsSettings tls,
         Optional<OidcSettings> oidc,
         Optional<Path> adminPasswordFile,
@@ -100,6 +101,14 @@ public record NodeConfig(
         /** The name given to a listener that is configured without a name. */
         public static final String DEFAULT = "default";
     }
+
+    /**
+     * The web console, which the process that starts the node serves.
+     *
+     * @param access {@code status}, {@code records} or {@code change}
+     * @param hosts the host names besides the node's own
+     */
+    public record Console(NodeAddress listen, String access, List<String> hosts) {}
 
     public record TopicDefaults(int partitions, int replicationFactor) {}
 
@@ -172,7 +181,11 @@ public record NodeConfig(
 
     /** The bind addresses of all ports except the Raft port. */
     private Stream<NodeAddress> clientAddresses() {
-        return Stream.concat(listeners().map(Listener::listen), http.stream());
+        return Stream.of(
+                        listeners().map(Listener::listen),
+                        http.stream(),
+                        console.stream().map(Console::listen))
+                .flatMap(each -> each);
     }
 
     private Stream<Listener> listeners() {
@@ -253,15 +266,13 @@ public record NodeConfig(
                     addresses.addresses(),
                     kafka(addresses),
                     addresses.address(ConfigKeys.HTTP_LISTEN),
+                    addresses.address(ConfigKeys.CONSOLE_LISTEN).map(this::console),
                     TlsSettings.parse(settings),
                     OidcSettings.parse(settings),
                     text(ConfigKeys.ADMIN_PASSWORD_FILE).isEmpty()
                             ? Optional.empty()
                             : Optional.of(path(ConfigKeys.ADMIN_PASSWORD_FILE)),
-                    Stream.of(text(ConfigKeys.SUPERUSERS).split(",", -1))
-                            .map(String::strip)
-                            .filter(name -> !name.isEmpty())
-                            .toList(),
+                    list(ConfigKeys.SUPERUSERS),
                     founding,
                     new TopicDefaults(
                             number(ConfigKeys.DEFAULT_PARTITIONS), number(ConfigKeys.DEFAULT_REPLICATION_FACTOR)),
@@ -299,6 +310,19 @@ public record NodeConfig(
                                             HeapShare.TRANSACTIONS.bytes() / TransactionLimits.MAX_BYTES_FACTOR))),
                     values,
                     set);
+        }
+
+        private Console console(NodeAddress listen) {
+            String access = text(ConfigKeys.CONSOLE_ACCESS);
+            String byDefault = listen.isLoopback() ? "change" : "status";
+            return new Console(listen, access.isEmpty() ? byDefault : access, list(ConfigKeys.CONSOLE_HOSTS));
+        }
+
+        private List<String> list(String key) {
+            return Stream.of(text(key).split(",", -1))
+                    .map(String::strip)
+                    .filter(name -> !name.isEmpty())
+                    .toList();
         }
 
         private GroupSettings groups() throws NodeStartException {

@@ -11,6 +11,7 @@ import io.raftlog.tools.cli.command.Stdio;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.debug.DebugCommand;
 import io.raftlog.tools.cli.group.GroupCommand;
+import io.raftlog.tools.cli.local.ConsoleCommand;
 import io.raftlog.tools.cli.local.LocalCommand;
 import io.raftlog.tools.cli.local.ServerCommand;
 import io.raftlog.tools.cli.local.SetupCommand;
@@ -65,6 +66,7 @@ final class RaftlogCommand implements Subcommand.Root {
         List<Class<?>> commands = new ArrayList<>(provided("demo"));
         commands.addAll(List.of(
                 LocalCommand.class,
+                ConsoleCommand.class,
                 TopicCommand.class,
                 ProduceCommand.class,
                 ConsumeCommand.class,

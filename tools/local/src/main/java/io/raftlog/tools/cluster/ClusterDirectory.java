@@ -193,6 +193,9 @@ final class ClusterDirectory {
             for (Path file : new LocalKeys(root).files()) {
                 Files.deleteIfExists(file);
             }
+            for (Path file : new LocalConsole(root).files()) {
+                Files.deleteIfExists(file);
+            }
             Files.deleteIfExists(root.resolve(LOCK_FILE));
             // The state file is deleted last, so that an interrupted deletion can be repeated.
             Files.deleteIfExists(root.resolve(STATE_FILE));

@@ -381,9 +381,21 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
-    /** Stops all nodes gracefully, at the same time. Kills those that are stuck. */
+    /** Starts the console unless it runs, and returns its address. It prefers the port below that of the first node. */
+    public String startConsole() {
+        try (ClusterDirectory.Lock lock = lock()) {
+            return console().start(addresses().get(0).port() - 1);
+        }
+    }
+
+    public LocalConsole console() {
+        return new LocalConsole(root());
+    }
+
+    /** Stops the console, and all nodes gracefully at the same time. Kills those that are stuck. */
     public List<StopOutcome> stop() {
         try (ClusterDirectory.Lock lock = lock()) {
+            console().process().ifPresent(SIGNALS::tryKill);
             return stopNodes(directory.state().nodes());
         }
     }
@@ -468,6 +480,7 @@ public final class LocalCluster implements AutoCloseable {
     }
 
     private void killAll() {
+        console().process().ifPresent(SIGNALS::tryKill);
         directory.state().nodes().stream()
                 .flatMap(node -> node.process().stream())
                 .filter(ProcessIdentity::isAlive)

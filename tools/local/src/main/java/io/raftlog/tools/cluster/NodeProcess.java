@@ -21,6 +21,9 @@ import java.util.stream.Stream;
 
 /** Configures and starts node processes, which outlive this process. */
 final class NodeProcess {
+    static final String JAVA =
+            Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
     private static final String JVM_OPTIONS = "local-jvm.options";
     private static final String COMPILER_DIRECTIVES = "compiler-directives.json";
 
@@ -109,18 +112,18 @@ final class NodeProcess {
         }
     }
 
-    /**
-     * Starts the process in a session of its own, so that a Ctrl-C in this terminal does not reach it.
-     */
-    static ProcessIdentity start(ClusterDirectory directory, ClusterState.Member node) {
-        Path folder = directory.node(node.id());
-        List<String> command = new ArrayList<>();
-        command.add(onPath("setsid") ? "setsid" : "nohup");
+    /** The words that start a program in a session of its own, so that a Ctrl-C in this terminal does not reach it. */
+    static List<String> detached() {
         // Set the umask in a shell, because a JVM cannot set its own. Otherwise the files of Ratis and Logback could be
         // readable by other users.
-        command.addAll(List.of("sh", "-c", "umask 077; exec \"$@\"", "sh"));
+        return List.of(onPath("setsid") ? "setsid" : "nohup", "sh", "-c", "umask 077; exec \"$@\"", "sh");
+    }
+
+    static ProcessIdentity start(ClusterDirectory directory, ClusterState.Member node) {
+        Path folder = directory.node(node.id());
+        List<String> command = new ArrayList<>(detached());
         command.addAll(node.location().launcher());
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.add(JAVA);
         if (Runtime.version().feature() < REGION_PINNING_SINCE) {
             command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:GCLockerRetryAllocationCount=100"));
         }

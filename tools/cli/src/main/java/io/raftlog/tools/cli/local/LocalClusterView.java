@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param state {@code running} if all nodes run, {@code stopped} if none does, else {@code degraded}
  * @param kafkaServers the bootstrap servers for Kafka's clients
  * @param kafkaConfigFile the file with the settings that Kafka's Java clients need; null if the cluster is not secured
+ * @param console the address of the web console; null if it does not run
  */
 record LocalClusterView(
         String clusterId,
@@ -21,6 +22,7 @@ record LocalClusterView(
         String bootstrapServers,
         String kafkaServers,
         @Nullable String kafkaConfigFile,
+        @Nullable String console,
         List<Node> nodes) {
 
     /**
@@ -68,6 +70,7 @@ record LocalClusterView(
                 cluster.bootstrapServers(),
                 cluster.kafkaServers(),
                 cluster.keys().map(keys -> keys.kafkaConfigFile().toString()).orElse(null),
+                cluster.console().url().orElse(null),
                 nodes);
     }
 }

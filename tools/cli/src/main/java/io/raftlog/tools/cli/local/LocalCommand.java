@@ -46,7 +46,11 @@ public final class LocalCommand {
     static final class Status extends LocalSubcommand {
         @Override
         protected ExitCode run() {
-            output().print(LocalClusterView.of(cluster()), Status::lines);
+            LocalClusterView view = LocalClusterView.of(cluster());
+            output().print(view, Status::lines);
+            if (view.console() != null) {
+                print("console: " + view.console());
+            }
             return ExitCode.OK;
         }
 
@@ -82,7 +86,7 @@ public final class LocalCommand {
         }
     }
 
-    @Command(name = "stop", description = "Stop all nodes gracefully. Their data is kept.")
+    @Command(name = "stop", description = "Stop the console, and all nodes gracefully. Their data is kept.")
     static final class Stop extends LocalSubcommand {
         /**
          * The JSON output for one node. The {@code outcome} is {@code stopped}, {@code killed} or {@code not_running}.

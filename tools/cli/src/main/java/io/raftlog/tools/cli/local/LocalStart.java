@@ -5,6 +5,7 @@ import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ErrorReport;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.cluster.LocalClusterException;
 import io.raftlog.tools.cluster.LocalKeys;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -38,6 +39,9 @@ final class LocalStart extends LocalSubcommand {
 
     @Option(names = "--fresh", description = "Stop and delete the existing cluster first.")
     boolean fresh;
+
+    @Option(names = "--no-console", description = "Do not start the web console, which is a process of its own.")
+    boolean noConsole;
 
     @Option(
             names = "--secure",
@@ -87,15 +91,28 @@ final class LocalStart extends LocalSubcommand {
             start(cluster, existing.isEmpty());
         }
         Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
+        Optional<String> console = noConsole ? Optional.empty() : startConsole(cluster);
         if (output().format().isText()) {
             output().print(cluster, it -> alreadyRunning ? nodeLines(it) : List.of(readyLine(took)));
             say("  Kafka clients: " + cluster.kafkaServers() + " (topics are created on first use)");
             cluster.keys().ifPresent(this::sayHowToLogIn);
+            console.ifPresent(url -> say("  console: " + url
+                    + (cluster.keys().isEmpty() ? "" : " (for a login:  raftlog user create ann --admin)")));
             say("  next:  raftlog topic create orders     raftlog local status     raftlog local kill 2");
         } else {
             output().print(LocalClusterView.of(cluster), it -> List.of());
         }
         return ExitCode.OK;
+    }
+
+    /** The cluster works without a console, so a failure is only reported. */
+    private Optional<String> startConsole(LocalCluster cluster) {
+        try {
+            return Optional.of(cluster.startConsole());
+        } catch (LocalClusterException e) {
+            ErrorReport.of(e).lines().forEach(this::say);
+            return Optional.empty();
+        }
     }
 
     private void sayHowToLogIn(LocalKeys keys) {

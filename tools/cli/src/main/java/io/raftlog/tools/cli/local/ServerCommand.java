@@ -11,6 +11,7 @@ import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.console.web.WebServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,11 +74,15 @@ public final class ServerCommand {
                 long pid,
                 String dataDirectory,
                 long tookMs,
+                @Nullable String console,
                 @Nullable String stoppedItselfBefore) {
             List<String> lines() {
                 List<String> lines = new ArrayList<>();
                 lines.add("node " + nodeId + " of " + clusterId + "  pid " + pid + "  " + address + "  ready in "
                         + Units.duration(Duration.ofMillis(tookMs)) + "  data " + dataDirectory);
+                if (console != null) {
+                    lines.add("  console: " + console);
+                }
                 if (stoppedItselfBefore != null) {
                     lines.add("  before: " + stoppedItselfBefore);
                 }
@@ -112,8 +117,11 @@ public final class ServerCommand {
             }
             started.accept(node);
             node.serveClusterHealth(new ClusterCheck(node, config)::check);
-            node.ready().thenRun(() -> announce(config, node, Duration.ofNanos(System.nanoTime() - startNanos)));
-            try {
+            // If the console cannot start, the process exits, and the shutdown hook closes the node.
+            try (WebServer console = NodeConsole.start(node, config)) {
+                String url = console == null ? null : console.url();
+                node.ready()
+                        .thenRun(() -> announce(config, node, url, Duration.ofNanos(System.nanoTime() - startNanos)));
                 node.stopped().get();
                 return node;
             } catch (ExecutionException e) {
@@ -195,7 +203,7 @@ public final class ServerCommand {
                                     .toString()));
         }
 
-        private void announce(NodeConfig config, Node node, Duration took) {
+        private void announce(NodeConfig config, Node node, @Nullable String console, Duration took) {
             ReadyView ready = new ReadyView(
                     config.nodeId(),
                     config.clusterId(),
@@ -203,6 +211,7 @@ public final class ServerCommand {
                     ProcessHandle.current().pid(),
                     config.dataDirectory().toString(),
                     took.toMillis(),
+                    console,
                     node.haltedBefore().map(HaltNote::message).orElse(null));
             output().print(ready, ReadyView::lines);
         }

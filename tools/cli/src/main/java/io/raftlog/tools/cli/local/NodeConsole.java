@@ -1,0 +1,77 @@
+package io.raftlog.tools.cli.local;
+
+import io.raftlog.broker.Node;
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.client.ClientConfig;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.Tls;
+import io.raftlog.model.SecurityMode;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.console.Console;
+import io.raftlog.tools.console.web.Access;
+import io.raftlog.tools.console.web.WebServer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.security.GeneralSecurityException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/** Starts the console of {@code console.listen}, as a client of the node's default listener. */
+final class NodeConsole {
+    private NodeConsole() {}
+
+    /** Returns null if the node has no console. Throws {@link CommandFailure} if the address cannot be bound. */
+    static @Nullable WebServer start(Node node, NodeConfig config) {
+        if (config.console().isEmpty()) {
+            return null;
+        }
+        NodeConfig.Console console = config.console().get();
+        Set<String> hosts = new HashSet<>(config.hosts());
+        hosts.addAll(console.hosts());
+        var settings = new WebServer.Settings(
+                console.listen(),
+                Access.valueOf(console.access().toUpperCase(Locale.ROOT)),
+                hosts,
+                // Passwords must not cross a network in the clear.
+                console.listen().isLoopback()
+                        ? null
+                        : node.keyManager().map(NodeConsole::tls).orElse(null),
+                // In the mode open, other nodes may have no keys yet.
+                () -> node.securityMode() != SecurityMode.OPEN
+                        && config.addresses().clients().get(0).secured(),
+                () -> cluster(node, config));
+        try {
+            return new WebServer(settings, Console.sections(), RaftlogClient::connect);
+        } catch (IOException e) {
+            throw CommandFailure.of(
+                    ErrorCode.ADDRESS_IN_USE,
+                    "cannot open the console's port " + console.listen() + ": " + e.getMessage(),
+                    "stop the process that has the port, or change console.listen");
+        }
+    }
+
+    private static ClientConfig cluster(Node node, NodeConfig config) {
+        ClientConfig plain = ClientConfig.of(List.of(node.address())).withClusterId(config.clusterId());
+        try {
+            return node.keyManager().isEmpty() ? plain : plain.withTls(Tls.trusting(node.trusted()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static SSLContext tls(KeyManager keys) {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(new KeyManager[] {keys}, null, null);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java has no TLS", e);
+        }
+    }
+}

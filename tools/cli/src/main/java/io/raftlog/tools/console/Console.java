@@ -1,0 +1,29 @@
+package io.raftlog.tools.console;
+
+import io.raftlog.tools.console.overview.Overview;
+import io.raftlog.tools.console.web.Section;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The pages of the console. */
+public final class Console {
+    private Console() {}
+
+    /** Returns the sections that every console has, in the order of the navigation. Each server needs its own. */
+    public static List<Section> sections() {
+        List<Section> sections = new ArrayList<>();
+        sections.add(Overview.section());
+        // Raft
+
+        // Topics
+
+        // Records
+
+        // Groups, Transactions
+
+        // Nodes
+
+        // Users
+        return sections;
+    }
+}

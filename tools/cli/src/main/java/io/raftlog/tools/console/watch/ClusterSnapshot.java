@@ -1,0 +1,65 @@
+package io.raftlog.tools.console.watch;
+
+import io.raftlog.client.admin.ClusterDescription;
+import io.raftlog.client.admin.NodeStatus;
+import io.raftlog.client.admin.PlacementDescription;
+import io.raftlog.client.admin.Topic;
+import io.raftlog.tools.cli.cluster.HealthView;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The last answers of a cluster's nodes.
+ *
+ * <p>Immutable.
+ *
+ * @param nodes ordered by id
+ * @param topics those that the user may describe; a few seconds old
+ * @param placement empty if the call has never succeeded
+ * @param denied whether the user lacks Describe on the cluster, so that no node has a status
+ */
+public record ClusterSnapshot(
+        Instant time,
+        String clusterId,
+        List<Reading> nodes,
+        List<Topic> topics,
+        Optional<PlacementDescription> placement,
+        Rates rates,
+        boolean denied) {
+
+    /**
+     * What is known of one node.
+     *
+     * @param node has a status only if the node responds
+     * @param last the node's last answer, even if it is silent now
+     * @param age the age of that answer
+     */
+    public record Reading(ClusterDescription.Node node, Optional<NodeStatus> last, Duration age) {
+        public int nodeId() {
+            return node.nodeId();
+        }
+
+        public boolean silent() {
+            return !node.reachable();
+        }
+    }
+
+    /** What {@code describeCluster} would return, without its wait for silent nodes. */
+    public ClusterDescription description() {
+        List<ClusterDescription.Node> members =
+                nodes.stream().map(Reading::node).toList();
+        return new ClusterDescription(
+                clusterId,
+                members.stream()
+                        .flatMap(node -> node.status().stream())
+                        .flatMapToInt(status -> status.metadataLeader().stream().filter(id -> id == status.nodeId()))
+                        .findFirst(),
+                members);
+    }
+
+    public HealthView health() {
+        return HealthView.of(description(), topics);
+    }
+}

@@ -1,0 +1,71 @@
+package io.raftlog.tools.console.watch;
+
+import io.raftlog.common.Futures;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The last answer to a call that is repeated on demand, with at most one call in flight.
+ *
+ * <p>Thread-safe.
+ */
+final class Poll<T> {
+    /**
+     * @param value the last successful answer
+     * @param age the age of that answer
+     * @param failure why the last call has failed; null if it has not
+     * @param waiting how long the call in flight has taken so far; zero if there is none
+     */
+    record Answer<T>(
+            Optional<T> value, Duration age, @Nullable Throwable failure, Duration waiting) {}
+
+    private final Supplier<CompletableFuture<T>> call;
+    private final Duration interval;
+    private final InstantSource clock;
+
+    private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(null);
+    private Instant started = Instant.EPOCH;
+    private Instant answered = Instant.EPOCH;
+    private @Nullable T value;
+    private @Nullable Throwable failure;
+
+    /** @param call must not block */
+    Poll(Supplier<CompletableFuture<T>> call, Duration interval, InstantSource clock) {
+        this.call = call;
+        this.interval = interval;
+        this.clock = clock;
+    }
+
+    /** Starts a call if one is due. The future completes when no call is in flight, and never fails. */
+    synchronized CompletableFuture<?> refresh() {
+        if (inFlight.isDone()
+                && Duration.between(started, clock.instant()).abs().compareTo(interval) >= 0) {
+            started = clock.instant();
+            inFlight = call.get().handle(this::record);
+        }
+        return inFlight;
+    }
+
+    private synchronized boolean record(@Nullable T answer, @Nullable Throwable thrown) {
+        failure = thrown == null ? null : Futures.cause(thrown);
+        if (thrown == null) {
+            value = answer;
+            answered = clock.instant();
+        }
+        return thrown == null;
+    }
+
+    synchronized Answer<T> last() {
+        Instant now = clock.instant();
+        return new Answer<>(
+                Optional.ofNullable(value),
+                value == null ? Duration.ZERO : Duration.between(answered, now),
+                failure,
+                inFlight.isDone() ? Duration.ZERO : Duration.between(started, now));
+    }
+}
