@@ -1,6 +1,7 @@
 package io.raftlog.tools.console;
 
 import io.raftlog.tools.console.overview.Overview;
+import io.raftlog.tools.console.users.UserPages;
 import io.raftlog.tools.console.web.Section;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,7 @@ public final class Console {
 
         // Nodes
 
-        // Users
+        sections.add(UserPages.section());
         return sections;
     }
 }

@@ -167,7 +167,7 @@ public final class AclCommand {
     }
 
     /** Returns the rules for the user, and those for all users. */
-    static List<Acl> applyingTo(String user, List<Acl> acls) {
+    public static List<Acl> applyingTo(String user, List<Acl> acls) {
         List<String> principals = List.of(Acl.USER_PREFIX + user, Acl.USER_PREFIX + Acl.WILDCARD);
         return acls.stream().filter(acl -> principals.contains(acl.principal())).toList();
     }

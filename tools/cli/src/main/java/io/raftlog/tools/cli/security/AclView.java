@@ -12,9 +12,9 @@ import java.util.List;
  * @param name the resource's name, or the prefix of the names; empty for the cluster
  * @param prefix whether the name is a prefix
  */
-record AclView(
+public record AclView(
         String user, String permission, String operation, String type, String name, boolean prefix, String host) {
-    static AclView of(Acl acl) {
+    public static AclView of(Acl acl) {
         boolean prefix = acl.patternType() == Acl.PatternType.PREFIXED;
         return new AclView(
                 AclWords.user(acl.principal()),
@@ -26,27 +26,30 @@ record AclView(
                 acl.host());
     }
 
-    static List<AclView> of(Collection<Acl> acls) {
+    public static List<AclView> of(Collection<Acl> acls) {
         return acls.stream().sorted().map(AclView::of).toList();
     }
 
     /** The table of the ACLs; no lines if there are none. */
     static List<String> table(List<AclView> acls) {
         Table table = new Table("USER", "RULE", "OPERATION", "RESOURCE", "FROM");
-        acls.forEach(acl -> table.row(
-                acl.user(), acl.permission(), acl.operation(), acl.resource(), acl.anyHost() ? "any" : acl.host()));
+        acls.forEach(acl -> table.row(acl.user(), acl.permission(), acl.operation(), acl.resource(), acl.from()));
         return acls.isEmpty() ? List.of() : table.lines();
     }
 
-    String sentence() {
+    public String sentence() {
         return String.join(" ", permission, user, operation, resource()) + (anyHost() ? "" : " from " + host);
+    }
+
+    public String from() {
+        return anyHost() ? "any" : host;
     }
 
     private boolean anyHost() {
         return host.equals(Acl.WILDCARD);
     }
 
-    private String resource() {
+    public String resource() {
         boolean looksLikePrefix = !prefix && name.length() > 1 && name.endsWith(Acl.WILDCARD);
         return name.isEmpty() ? type : type + " " + name + (prefix ? "*" : looksLikePrefix ? " (literal)" : "");
     }

@@ -16,7 +16,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** The words for ACLs on the command line, such as {@code shop read topic 'orders.*'}. */
-final class AclWords {
+public final class AclWords {
     private AclWords() {}
 
     /** Parses the constants of an enum, and lists them for the help and for completion. */
@@ -55,17 +55,17 @@ final class AclWords {
         }
     }
 
-    static String word(Enum<?> constant) {
+    public static String word(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     /** Returns the user of a principal. Any other text is returned as it is. */
-    static String user(String principal) {
+    public static String user(String principal) {
         return principal.startsWith(Acl.USER_PREFIX) ? principal.substring(Acl.USER_PREFIX.length()) : principal;
     }
 
     /** Returns the name of a resource. The cluster's name is not typed. */
-    static String resourceName(ResourceType type, @Nullable String typed) {
+    public static String resourceName(ResourceType type, @Nullable String typed) {
         if (type == ResourceType.CLUSTER) {
             return typed == null ? Acl.CLUSTER_NAME : typed;
         }
@@ -76,7 +76,7 @@ final class AclWords {
     }
 
     /** Returns a rule that allows the operation. A name that ends in {@code *} is a prefix, and {@code *} is all. */
-    static Acl allow(String user, Operation operation, ResourceType type, String name) {
+    public static Acl allow(String user, Operation operation, ResourceType type, String name) {
         boolean isPrefix = endsInStar(name);
         String stem = isPrefix ? name.substring(0, name.length() - 1) : name;
         if (type == ResourceType.TOPIC && !name.equals(Acl.WILDCARD) && !stem.matches(Names.RULE)) {
@@ -107,7 +107,7 @@ final class AclWords {
     }
 
     /** Returns the command that adds or removes the rule. It is safe to run, whatever names a client has chosen. */
-    static String command(String verb, Acl acl) {
+    public static String command(String verb, Acl acl) {
         List<String> words = new ArrayList<>(List.of("raftlog", "acl", verb));
         if (acl.denies()) {
             words.add("--deny");

@@ -13,7 +13,7 @@ import java.util.TreeSet;
 import picocli.CommandLine.Option;
 
 /** The options that say what an application does, and the ACLs that follow from them. */
-final class Grants {
+public final class Grants {
     @Option(names = "--writes", paramLabel = "TOPIC", split = ",", description = "It produces to these topics.")
     List<String> writes = List.of();
 
@@ -45,7 +45,7 @@ final class Grants {
     @Option(names = "--admin", description = "It may do everything, including changes to users and rules.")
     boolean admin;
 
-    List<Acl> aclsOf(String user) {
+    public List<Acl> aclsOf(String user) {
         Set<Acl> acls = new TreeSet<>();
         writes.forEach(topic -> acls.add(AclWords.allow(user, Operation.WRITE, TOPIC, topic)));
         reads.forEach(topic -> acls.add(AclWords.allow(user, Operation.READ, TOPIC, topic)));

@@ -48,7 +48,7 @@ public final class UserCommand {
     /** This many characters have more than 128 bits of entropy. */
     private static final int PASSWORD_LENGTH = 24;
 
-    private static String generatePassword() {
+    public static String generatePassword() {
         return new SecureRandom()
                 .ints(PASSWORD_LENGTH, 0, PASSWORD_ALPHABET.length())
                 .mapToObj(index -> PASSWORD_ALPHABET.substring(index, index + 1))

@@ -11,6 +11,7 @@ import io.raftlog.common.OwnerOnly;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
+import io.raftlog.tools.console.web.WebServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -20,10 +21,12 @@ import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -47,6 +50,8 @@ public final class SecuredNodes implements AutoCloseable {
     private final Path folder;
     private final Map<String, Integer> ports = new HashMap<>();
     private final Map<Integer, Node> running = new TreeMap<>();
+
+    final List<WebServer> consoles = new ArrayList<>();
 
     public SecuredNodes(Path folder) {
         this.folder = folder;
@@ -90,6 +95,7 @@ public final class SecuredNodes implements AutoCloseable {
             });
             running.put(id, node);
             node.serveClusterHealth(new ClusterCheck(node, config)::check);
+            Optional.ofNullable(NodeConsole.start(node, config)).ifPresent(consoles::add);
         }
         for (Node node : running.values()) {
             node.ready().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
@@ -138,6 +144,7 @@ public final class SecuredNodes implements AutoCloseable {
 
     @Override
     public void close() {
+        consoles.forEach(WebServer::close);
         List.copyOf(running.keySet()).forEach(this::stop);
     }
 }
