@@ -67,8 +67,8 @@ public final class LocalConsole {
             spawn(FreePorts.isFree(port) ? port : 0);
         }
         long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
-        Optional<String> url;
-        while ((url = url()).isEmpty()) {
+        Optional<String> url = url();
+        while (url.isEmpty()) {
             if (process().isEmpty() || System.nanoTime() - deadline > 0) {
                 throw new LocalClusterException(
                         ErrorCode.UNREACHABLE,
@@ -76,6 +76,7 @@ public final class LocalConsole {
                         "run it in this terminal:  raftlog console");
             }
             NodeSignals.sleep(POLL_INTERVAL_MS);
+            url = url();
         }
         return url.get();
     }
