@@ -10,6 +10,7 @@ import io.raftlog.broker.cluster.feed.KnownVoters;
 import io.raftlog.broker.cluster.leadership.HostGroups;
 import io.raftlog.broker.cluster.leadership.HostReplicas;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
+import io.raftlog.broker.cluster.liveness.ElectionHistory;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.cluster.liveness.MajorityContact;
 import io.raftlog.broker.cluster.liveness.MetadataFreshness;
@@ -68,6 +69,7 @@ record Consensus(
         MetadataFreshness freshness,
         QuarantinedReplicas quarantined,
         Liveness liveness,
+        ElectionHistory elections,
         MajorityContact majority,
         NodeLevels levels,
         QuorumHandler quorum) {
@@ -86,6 +88,8 @@ record Consensus(
         MetadataFreshness freshness =
                 new MetadataFreshness(() -> images.latest().version(), System::nanoTime);
         Liveness liveness = watchPeers(node, host, metadataGroupId, freshness);
+        var elections = new ElectionHistory(metadataGroupId, liveness::peers, node.clock(), node.meter());
+        host.activity().onElectionWon(elections::add);
         RaftGroups groups = new HostGroups(
                 host,
                 config.addresses().raftAdvertised(),
@@ -121,6 +125,7 @@ record Consensus(
                 freshness,
                 quarantined,
                 liveness,
+                elections,
                 new MajorityContact(config.nodeId(), metadata::voters, liveness::peers),
                 new NodeLevels(id -> id == config.nodeId() ? Format.NEWEST_LEVEL : liveness.newestLevel(id)),
                 new QuorumHandler(
@@ -143,13 +148,6 @@ record Consensus(
                         new RaftPortLinks(port, config.timing().liveness()),
                         node.clock(),
                         freshness));
-        node.monitoring()
-                .ifPresent(monitoring -> monitoring
-                        .metrics()
-                        .watchLeaders(partition -> liveness.leaders()
-                                .find(partition)
-                                .filter(former -> liveness.suspects(former.nodeId()))
-                                .isPresent()));
         Consumer<MetadataImage> watch = image -> {
             image.nodes().forEach((id, known) -> port.addNode(new RaftMember(id, known.raftAddress())));
             node.budgets().admitPeers(image.nodes().size() - 1);

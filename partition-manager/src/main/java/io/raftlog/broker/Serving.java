@@ -370,6 +370,10 @@ record Serving(
                 node.notices()::all,
                 consensus.liveness()::peers,
                 consensus.quarantined()::reasons,
+                consensus.quorum().status(),
+                consensus.elections()::recent,
+                () -> new NodeStatusHandler.Disk(
+                        storage.space().free(), storage.space().total()),
                 clock);
         var transactions = new TransactionCoordinator(
                 shared.commands(),

@@ -4,6 +4,7 @@ import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.raftlog.protocol.v1.Election;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.InitProducerRequest;
 import io.raftlog.protocol.v1.PartitionId;
@@ -97,6 +98,9 @@ class RestartedNodesTest {
         eventually()
                 .untilAsserted(() ->
                         assertThat(partitionsLed()).containsOnly(Map.entry(1, 2L), Map.entry(2, 2L), Map.entry(3, 2L)));
+        assertThat(nodes.runningIds().stream().flatMap(nodeId -> nodes.status(nodeId).getElectionsList().stream()))
+                .extracting(Election::getCause)
+                .contains(Election.Cause.TRANSFER);
     }
 
     @Test

@@ -8,11 +8,13 @@ import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.DeleteTopicRequest;
+import io.raftlog.protocol.v1.Election;
 import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.GetCompactionRequest;
 import io.raftlog.protocol.v1.GetCompactionResponse;
 import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.InitProducerRequest;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.ReplicaStatus;
@@ -74,6 +76,23 @@ class ThreeNodesTest {
             assertThat(metadata.getTopics(0).hasError()).isFalse();
             assertThat(metadata.getTopics(0).getPartitionsCount()).isEqualTo(6);
         }
+    }
+
+    @Test
+    void theMetadataLeaderReportsItsTermItsFollowersAndItsElection() {
+        eventually().untilAsserted(() -> {
+            int leader = nodes.metadata().getMetadataLeaderId();
+            assertThat(leader).isPositive();
+            GetNodeStatusResponse status = nodes.status(leader);
+
+            assertThat(status.getMetadataReplica().getLeaderId()).isEqualTo(leader);
+            assertThat(status.getMetadataReplica().getFollowersCount()).isEqualTo(2);
+            assertThat(status.getElectionsList())
+                    .filteredOn(election -> !election.hasPartition())
+                    .extracting(Election::getTerm)
+                    .endsWith(status.getMetadataReplica().getTerm());
+            assertThat(status.getDiskFreeBytes()).isBetween(1L, status.getDiskTotalBytes());
+        });
     }
 
     @Test

@@ -67,9 +67,6 @@ public final class PartitionReplica implements LocalPartition {
 
         /** Called after a file of the replica was forced to disk, with the duration of the force. */
         default void forced(long nanos) {}
-
-        /** Called when the replica has become the leader. */
-        default void leads(PartitionId id) {}
     }
 
     /** The replica's state, for status displays. {@code leaderId} and {@code leaderEpoch} are 0 if unknown. */
@@ -121,9 +118,7 @@ public final class PartitionReplica implements LocalPartition {
             PartitionId id, Path directory, Settings settings, Executor executor, Seeds seeds, Observer observer)
             throws IOException {
         var seed = new ReplicaSeed(id, directory, settings.log(), seeds);
-        PartitionReplica replica = open(id, directory, settings, executor, new LocalDisk(observer::forced), seed);
-        replica.machine.onLeading(() -> observer.leads(id));
-        return replica;
+        return open(id, directory, settings, executor, new LocalDisk(observer::forced), seed);
     }
 
     /** Like {@link #open(PartitionId, Path, Settings, Executor, Seeds, Observer)}, without seeding from other nodes. */

@@ -69,7 +69,6 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     private volatile long announceUntilNanos = System.nanoTime();
 
     private volatile @Nullable RaftGroupHandle group;
-    private volatile Runnable leading = () -> {};
 
     /** @param seed downloads this replica's files from other nodes; null to disable seeding */
     PartitionStateMachine(
@@ -85,11 +84,6 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         this.highWatermark = new HighWatermark(executor, files.applied().nextOffset());
         this.lastStableOffset = new HighWatermark(executor, files.applied().lastStableOffset());
         this.terms = new LeaderTerms(id, () -> this.files, this::wakeReaders, limits, executor, this::group);
-    }
-
-    /** @param leading called by the apply thread whenever this replica has become the leader */
-    void onLeading(Runnable leading) {
-        this.leading = leading;
     }
 
     PartitionLog log() {
@@ -417,7 +411,6 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     @Override
     public void leaderReady(long term) {
         terms.begin(term);
-        leading.run();
     }
 
     @Override

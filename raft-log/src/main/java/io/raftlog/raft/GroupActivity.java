@@ -25,15 +25,27 @@ public final class GroupActivity {
     /** How long a group stays busy after its last use. */
     static final Duration BUSY_PERIOD = Duration.ofSeconds(30);
 
+    /**
+     * An election that a replica on this node has won.
+     *
+     * @param formerLeaderId the last leader that the replica knew; 0 if it knew none
+     * @param transferred whether the former leader asked for the election
+     */
+    public record WonElection(UUID group, long term, int formerLeaderId, boolean transferred) {}
+
     private final LongSupplier nanoTime;
     private final Map<UUID, Long> usedAtNanos = new ConcurrentHashMap<>();
     private final List<Consumer<UUID>> listeners = new CopyOnWriteArrayList<>();
+    private volatile Consumer<WonElection> electionListener = election -> {};
 
     /** The last known leader of each group. Guarded by {@code this}. */
     private final Map<UUID, Integer> leaders = new HashMap<>();
 
     /** The inverse of {@link #leaders}. Guarded by {@code this}. */
     private final Map<Integer, Set<UUID>> groupsByLeader = new HashMap<>();
+
+    /** The groups whose last known leader has asked the local replica to take over. Guarded by {@code this}. */
+    private final Set<UUID> transfers = new HashSet<>();
 
     public GroupActivity(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -67,6 +79,25 @@ public final class GroupActivity {
         listeners.forEach(listener -> listener.accept(group));
     }
 
+    /** Sets the listener for {@link #electionWon}. It runs on the caller's thread, and must not block. */
+    public void onElectionWon(Consumer<WonElection> listener) {
+        electionListener = listener;
+    }
+
+    /** Records that the group's leader has asked the local replica to start an election. */
+    public synchronized void transferRequested(UUID group) {
+        transfers.add(group);
+    }
+
+    /** Reports that the local replica has won. Call this before {@link #leaderElected}, which forgets the former leader. */
+    public void electionWon(UUID group, long term) {
+        WonElection election;
+        synchronized (this) {
+            election = new WonElection(group, term, leaders.getOrDefault(group, 0), transfers.contains(group));
+        }
+        electionListener.accept(election);
+    }
+
     /** Records that the local replica has learned of a leader, which may be this node. */
     public void leaderElected(UUID group, int nodeId) {
         synchronized (this) {
@@ -88,6 +119,7 @@ public final class GroupActivity {
     }
 
     private synchronized void forgetLeader(UUID group) {
+        transfers.remove(group);
         Integer leader = leaders.remove(group);
         if (leader != null) {
             groupsByLeader.computeIfPresent(leader, (nodeId, groups) -> {

@@ -2,6 +2,7 @@ package io.raftlog.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.raft.GroupActivity.WonElection;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -42,5 +43,24 @@ class GroupActivityTest {
         assertThat(activity.lastLedBy(1)).isEmpty();
         assertThat(activity.lastLedBy(2)).containsExactly(FIRST);
         assertThat(changes).containsExactly(FIRST, SECOND, FIRST, SECOND);
+    }
+
+    @Test
+    void aWonElectionNamesTheFormerLeaderAndOnlyATransferThatItRequested() {
+        List<WonElection> won = new ArrayList<>();
+        activity.onElectionWon(won::add);
+
+        activity.electionWon(FIRST, 1);
+        activity.leaderElected(FIRST, 2);
+        activity.transferRequested(FIRST);
+        activity.electionWon(FIRST, 3);
+        activity.leaderElected(FIRST, 3);
+        activity.electionWon(FIRST, 5);
+
+        assertThat(won)
+                .containsExactly(
+                        new WonElection(FIRST, 1, 0, false),
+                        new WonElection(FIRST, 3, 2, true),
+                        new WonElection(FIRST, 5, 3, false));
     }
 }

@@ -9,10 +9,12 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.RecordMetadata;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.ClusterDescription;
+import io.raftlog.client.admin.Election;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.TopicDescription;
+import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -85,6 +87,16 @@ class FailureDetectionTest {
                 .untilAsserted(() -> assertThat(suspicionsOf(victim))
                         .hasSize(2)
                         .allSatisfy(peer -> assertThat(peer.reason()).contains("nothing listens at")));
+        assertThat(client.admin().describeCluster().join().nodes().stream()
+                        .flatMap(node -> node.status().stream())
+                        .flatMap(status -> status.elections().stream()))
+                .anySatisfy(election -> {
+                    assertThat(election.topicPartition())
+                            .map(TopicPartition::topic)
+                            .contains(topic);
+                    assertThat(election.cause()).isEqualTo(Election.Cause.FAILOVER);
+                    assertThat(election.formerLeader()).hasValue(victim);
+                });
     }
 
     @LongRunning("starts a cluster twice; the kill of a partition leader runs in CI")

@@ -124,7 +124,7 @@ public final class CallerView {
                 .toList();
     }
 
-    /** Replicas have only ids, so they all stay. Free text is replaced by the meaning of its code. */
+    /** Replicas and elections have only ids, so they all stay. Free text is replaced by the meaning of its code. */
     public GetNodeStatusResponse filter(GetNodeStatusResponse status) {
         if (showsAllNames()) {
             return status;

@@ -11,15 +11,19 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.protocol.Severity;
+import io.raftlog.protocol.v1.Election;
+import io.raftlog.protocol.v1.FollowerStatus;
 import io.raftlog.protocol.v1.GetNodeStatusRequest;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.ReplicaStatus;
+import io.raftlog.raft.RaftGroupStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -32,6 +36,9 @@ public final class NodeStatusHandler {
     /** The part of the status that does not change while the node runs. */
     public record Identity(int nodeId, String clusterId, String version, long pid) {}
 
+    /** The free space and the size of the file system that has the data directory. */
+    public record Disk(long freeBytes, long totalBytes) {}
+
     private final Identity identity;
     private final LocalPartitions partitions;
     private final MetadataAccess metadata;
@@ -39,6 +46,9 @@ public final class NodeStatusHandler {
     private final Supplier<List<StatusNotice>> notices;
     private final Supplier<List<PeerHealth>> peers;
     private final Supplier<Map<PartitionId, String>> quarantined;
+    private final Supplier<Optional<RaftGroupStatus>> metadataReplica;
+    private final Supplier<List<Election>> elections;
+    private final Supplier<Disk> disk;
     private final InstantSource clock;
     private final Instant startedAt;
 
@@ -50,6 +60,9 @@ public final class NodeStatusHandler {
             Supplier<List<StatusNotice>> notices,
             Supplier<List<PeerHealth>> peers,
             Supplier<Map<PartitionId, String>> quarantined,
+            Supplier<Optional<RaftGroupStatus>> metadataReplica,
+            Supplier<List<Election>> elections,
+            Supplier<Disk> disk,
             InstantSource clock) {
         this.identity = identity;
         this.partitions = partitions;
@@ -58,6 +71,9 @@ public final class NodeStatusHandler {
         this.notices = notices;
         this.peers = peers;
         this.quarantined = quarantined;
+        this.metadataReplica = metadataReplica;
+        this.elections = elections;
+        this.disk = disk;
         this.clock = clock;
         this.startedAt = clock.instant();
     }
@@ -83,6 +99,7 @@ public final class NodeStatusHandler {
     }
 
     public GetNodeStatusResponse handle() {
+        Disk space = disk.get();
         var response = GetNodeStatusResponse.newBuilder()
                 .setNodeId(identity.nodeId())
                 .setClusterId(identity.clusterId())
@@ -95,7 +112,17 @@ public final class NodeStatusHandler {
                 .setClusterLevel(metadata.image().level())
                 .setNewestLevel(Format.NEWEST_LEVEL)
                 .setMaxHeapBytes(Runtime.getRuntime().maxMemory())
-                .setJavaVersion(System.getProperty("java.version"));
+                .setJavaVersion(System.getProperty("java.version"))
+                .setDiskFreeBytes(space.freeBytes())
+                .setDiskTotalBytes(space.totalBytes())
+                .addAllElections(elections.get());
+        metadataReplica
+                .get()
+                .ifPresent(group -> response.getMetadataReplicaBuilder()
+                        .setLeaderId(group.leaderId())
+                        .setTerm(group.term())
+                        .setCommitIndex(group.commitIndex())
+                        .addAllFollowers(followers(group.followers())));
         partitions.all().stream()
                 .sorted(Comparator.comparing(LocalPartition::id))
                 .forEach(partition ->
@@ -124,7 +151,7 @@ public final class NodeStatusHandler {
     }
 
     private static ReplicaStatus.Builder replica(PartitionId id, PartitionReplica.Status status) {
-        var replica = ReplicaStatus.newBuilder()
+        return ReplicaStatus.newBuilder()
                 .setPartition(Protos.partitionId(id))
                 .setLeader(status.leader())
                 .setWritable(status.writable())
@@ -133,12 +160,17 @@ public final class NodeStatusHandler {
                 .setLogStartOffset(status.logStartOffset())
                 .setHighWatermark(status.highWatermark())
                 .setLogEndOffset(status.logEndOffset())
-                .setSizeBytes(status.sizeBytes());
-        status.followers()
-                .forEach(follower -> replica.addFollowersBuilder()
+                .setSizeBytes(status.sizeBytes())
+                .addAllFollowers(followers(status.followers()));
+    }
+
+    private static List<FollowerStatus> followers(List<RaftGroupStatus.Follower> followers) {
+        return followers.stream()
+                .map(follower -> FollowerStatus.newBuilder()
                         .setNodeId(follower.nodeId())
                         .setEntriesBehind(follower.entriesBehind())
-                        .setLastContactMs(follower.lastContactMs()));
-        return replica;
+                        .setLastContactMs(follower.lastContactMs())
+                        .build())
+                .toList();
     }
 }

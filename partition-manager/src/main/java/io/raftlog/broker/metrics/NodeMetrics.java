@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -51,8 +50,6 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     private final Map<String, Traffic> topics = new ConcurrentHashMap<>();
     private final Map<String, Counter> throttledSeconds = new ConcurrentHashMap<>();
     private final Map<RequestKey, Counter> requests = new ConcurrentHashMap<>();
-    /** Tests whether the failure detector suspects the previous leader of a partition. */
-    private volatile Predicate<PartitionId> leaderSuspected = partition -> false;
 
     /** @param images provides the names of topics */
     public NodeMetrics(String clusterId, int nodeId, LatestMetadata images) {
@@ -76,11 +73,6 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
                 .description(help)
                 .serviceLevelObjectives(BUCKETS)
                 .register(registry);
-    }
-
-    /** @param leaderSuspected tests whether the previous leader of a partition is suspected */
-    public void watchLeaders(Predicate<PartitionId> leaderSuspected) {
-        this.leaderSuspected = leaderSuspected;
     }
 
     @Override
@@ -126,10 +118,10 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     }
 
     @Override
-    public void leads(PartitionId partition) {
+    public void elected(String cause) {
         Counter.builder("raftlog.leader.changes")
                 .description("Leader elections won by replicas on this node; failover: the former leader was suspected")
-                .tag("cause", leaderSuspected.test(partition) ? "failover" : "other")
+                .tag("cause", cause)
                 .register(registry)
                 .increment();
     }

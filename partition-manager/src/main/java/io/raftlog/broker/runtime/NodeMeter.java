@@ -20,6 +20,9 @@ public interface NodeMeter extends PartitionReplica.Observer {
 
     default void fetched(PartitionId partition, int bytes) {}
 
+    /** Called when a replica on this node has won an election. */
+    default void elected(String cause) {}
+
     /**
      * Called when a quota pauses a connection, or extends its pause.
      *

@@ -39,6 +39,7 @@ public final class DiskSpaceGuard {
     private final Ballast ballast;
     private volatile boolean low;
     private volatile long free;
+    private volatile long total;
     private boolean checkFailing;
 
     private DiskSpaceGuard(Path directory, DiskUsage space, SpaceLimits limits) {
@@ -91,6 +92,7 @@ public final class DiskSpaceGuard {
     public Duration check() {
         try {
             free = space.free();
+            total = space.total();
             if (!low && free < limits.writeBytes()) {
                 low = true;
                 LOG.warn("{}", message());
@@ -119,6 +121,11 @@ public final class DiskSpaceGuard {
     /** The free bytes at the last check. */
     public long free() {
         return free;
+    }
+
+    /** The size of the file system at the last check. */
+    public long total() {
+        return total;
     }
 
     /** Free bytes below which new records are refused. */

@@ -198,6 +198,9 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 () -> List.of(new StatusNotice(ErrorCode.STORAGE_FULL, "it is full", "free space", Severity.PROBLEM)),
                 List::of,
                 () -> Map.of(partitions.keySet().iterator().next(), "its log is short"),
+                Optional::empty,
+                List::of,
+                () -> new NodeStatusHandler.Disk(1 << 20, 1 << 30),
                 clock);
         var configCapacity = new ConfigCapacity();
         var topics = new TopicHandler(

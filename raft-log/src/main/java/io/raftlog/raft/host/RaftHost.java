@@ -156,6 +156,7 @@ public final class RaftHost implements AutoCloseable {
                                 proposals::handle,
                                 this::confirmsVote,
                                 activity::leadershipChanged,
+                                activity::transferRequested,
                                 paused,
                                 newReplicas,
                                 config.nodes())

@@ -402,6 +402,7 @@ public class RatisStateMachine extends BaseStateMachine
             orHalt("end of leadership", machine::leaderLost);
             activity.leaderElected(group().id(), PeerIds.nodeId(newLeader));
         } else {
+            activity.electionWon(group().id(), group().info().getCurrentTerm());
             activity.leaderElected(group().id(), PeerIds.nodeId(newLeader));
             orHalt("election", this::requireElected);
             // This check comes last because it may throw and abort the leader's start. The step above is needed even

@@ -54,6 +54,7 @@ final class PeerCalls implements PeerListener.Handshakes {
     private final ProposalHandler proposals;
     private final DurableVotes votes;
     private final Consumer<UUID> onElection;
+    private final Consumer<UUID> onTransfer;
     private final PeerMethods methods;
     private final PausedGroups paused;
     private final NewReplicaVotes newReplicas;
@@ -77,6 +78,7 @@ final class PeerCalls implements PeerListener.Handshakes {
             ProposalHandler proposals,
             DurableVotes votes,
             Consumer<UUID> onElection,
+            Consumer<UUID> onTransfer,
             PeerMethods methods,
             PausedGroups paused,
             NewReplicaVotes newReplicas,
@@ -86,6 +88,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         this.proposals = proposals;
         this.votes = votes;
         this.onElection = onElection;
+        this.onTransfer = onTransfer;
         this.methods = methods;
         this.paused = paused;
         this.newReplicas = newReplicas;
@@ -153,6 +156,7 @@ final class PeerCalls implements PeerListener.Handshakes {
             case START_ELECTION -> {
                 var request = RaftMessages.parse(StartLeaderElectionRequestProto.parser(), payload);
                 admit(caller, request.getServerRequest());
+                onTransfer.accept(groupOf(request.getServerRequest()).getUuid());
                 yield runBlocking(request.getServerRequest(), () -> server.startLeaderElection(request));
             }
             case INSTALL_SNAPSHOT ->

@@ -27,6 +27,7 @@ public final class PeerRpcType implements RpcType {
      * @param votes validates and persists each vote before a vote or a vote request is sent
      * @param onElection called with a group's id after its replica has become a candidate or handled a vote request.
      *     Ratis forgets the leader on these occasions, and has no callback for that
+     * @param onTransfer called with a group's id before its replica handles the leader's request to start an election
      * @param timeout time without a reply after which a connection is closed; also the timeout for a vote
      * @param heartbeatInterval the interval between coalesced heartbeats
      */
@@ -39,6 +40,7 @@ public final class PeerRpcType implements RpcType {
             ProposalHandler proposals,
             DurableVotes votes,
             Consumer<UUID> onElection,
+            Consumer<UUID> onTransfer,
             PausedGroups paused,
             NewReplicaVotes newReplicas,
             ClusterNodes nodes) {

@@ -148,6 +148,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
                 settings.proposals(),
                 votes,
                 onElection,
+                settings.onTransfer(),
                 methods,
                 settings.paused(),
                 settings.newReplicas(),

@@ -129,6 +129,7 @@ class DurableVotesTest {
                 (nodeId, payload) -> new CompletableFuture<>(),
                 votes,
                 group -> {},
+                group -> {},
                 new PausedGroups(),
                 new NewReplicaVotes(),
                 FakeServer.CLUSTER);

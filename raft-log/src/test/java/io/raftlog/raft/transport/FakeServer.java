@@ -74,6 +74,7 @@ final class FakeServer {
                 (nodeId, payload) -> new CompletableFuture<>(),
                 votes,
                 group -> {},
+                group -> {},
                 new PeerMethods(new Peers(PeerRoutes.DIRECT, admission), admission),
                 paused,
                 new NewReplicaVotes(),

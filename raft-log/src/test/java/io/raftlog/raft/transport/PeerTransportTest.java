@@ -198,6 +198,7 @@ class PeerTransportTest {
                 (nodeId, payload) -> new CompletableFuture<>(),
                 (group, term, votedFor) -> true,
                 group -> {},
+                group -> {},
                 new PausedGroups(),
                 new NewReplicaVotes(),
                 FakeServer.CLUSTER);

@@ -2,6 +2,7 @@ package io.raftlog.client.admin;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -19,6 +20,9 @@ import java.util.OptionalInt;
  * @param maxHeapBytes the maximum Java heap size
  * @param javaVersion the Java runtime version, such as 17.0.15
  * @param metadataVersion the version of the node's copy of the metadata; lower than the leader's while the node lags
+ * @param metadataReplica empty if the node has no replica of the metadata group
+ * @param elections the last 256 elections that the node has won since it started, the oldest first
+ * @param disk the file system that has the node's data directory
  */
 public record NodeStatus(
         int nodeId,
@@ -36,13 +40,38 @@ public record NodeStatus(
         int newestLevel,
         long maxHeapBytes,
         String javaVersion,
-        long metadataVersion) {
+        long metadataVersion,
+        Optional<MetadataReplica> metadataReplica,
+        List<Election> elections,
+        Disk disk) {
     public NodeStatus {
         replicas = List.copyOf(replicas);
         notices = List.copyOf(notices);
         peers = List.copyOf(peers);
         quarantined = List.copyOf(quarantined);
+        elections = List.copyOf(elections);
     }
+
+    /** Whether this node suspects that another node has failed. */
+    public boolean suspects(int peerId) {
+        return peers.stream().anyMatch(peer -> peer.nodeId() == peerId && peer.suspected());
+    }
+
+    /**
+     * The node's replica of the metadata group.
+     *
+     * @param leaderId the leader of the term, as far as this replica knows
+     * @param followers the other voters; empty unless this replica is the leader
+     */
+    public record MetadataReplica(
+            OptionalInt leaderId, long term, long commitIndex, List<ReplicaStatus.Follower> followers) {
+        public MetadataReplica {
+            followers = List.copyOf(followers);
+        }
+    }
+
+    /** The free space and the size of a file system. */
+    public record Disk(long freeBytes, long totalBytes) {}
 
     /**
      * The failure detector's view of another node.

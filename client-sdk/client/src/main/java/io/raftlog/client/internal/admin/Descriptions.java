@@ -1,5 +1,6 @@
 package io.raftlog.client.internal.admin;
 
+import io.raftlog.client.admin.Election;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.QuarantinedReplica;
@@ -16,8 +17,10 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
+import io.raftlog.protocol.v1.FollowerStatus;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.ListedTransaction;
+import io.raftlog.protocol.v1.MetadataReplicaStatus;
 import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.RecoverResponse;
@@ -103,12 +106,46 @@ public final class Descriptions {
                 replica.getHighWatermark(),
                 replica.getLogEndOffset(),
                 replica.getSizeBytes(),
-                replica.getFollowersList().stream()
-                        .map(follower -> new ReplicaStatus.Follower(
-                                follower.getNodeId(),
-                                follower.getEntriesBehind(),
-                                Duration.ofMillis(follower.getLastContactMs())))
-                        .toList());
+                followers(replica.getFollowersList()));
+    }
+
+    private static List<ReplicaStatus.Follower> followers(List<FollowerStatus> followers) {
+        return followers.stream()
+                .map(follower -> new ReplicaStatus.Follower(
+                        follower.getNodeId(),
+                        follower.getEntriesBehind(),
+                        Duration.ofMillis(follower.getLastContactMs())))
+                .toList();
+    }
+
+    private static NodeStatus.MetadataReplica metadataReplica(MetadataReplicaStatus replica) {
+        return new NodeStatus.MetadataReplica(
+                nodeId(replica.getLeaderId()),
+                replica.getTerm(),
+                replica.getCommitIndex(),
+                followers(replica.getFollowersList()));
+    }
+
+    private static Election election(io.raftlog.protocol.v1.Election election, int winner, CachedCluster view) {
+        Optional<PartitionId> partition =
+                election.hasPartition() ? Optional.of(ClientWire.decode(election.getPartition())) : Optional.empty();
+        Election.Cause cause = switch (election.getCause()) {
+            case FAILOVER -> Election.Cause.FAILOVER;
+            case TRANSFER -> Election.Cause.TRANSFER;
+            case STARTUP -> Election.Cause.STARTUP;
+            case TIMEOUT, UNRECOGNIZED -> Election.Cause.TIMEOUT;
+        };
+        return new Election(
+                partition,
+                partition.flatMap(id -> nameOf(id, view)),
+                election.getTerm(),
+                Instant.ofEpochMilli(election.getTimeMs()),
+                cause,
+                winner,
+                nodeId(election.getFormerLeaderId()),
+                cause == Election.Cause.FAILOVER
+                        ? Optional.of(Duration.ofMillis(election.getSilenceMs()))
+                        : Optional.empty());
     }
 
     static Topic topic(CachedTopic topic) {
@@ -158,7 +195,12 @@ public final class Descriptions {
                 node.getNewestLevel(),
                 node.getMaxHeapBytes(),
                 node.getJavaVersion(),
-                node.getMetadataVersion());
+                node.getMetadataVersion(),
+                node.hasMetadataReplica() ? Optional.of(metadataReplica(node.getMetadataReplica())) : Optional.empty(),
+                node.getElectionsList().stream()
+                        .map(election -> election(election, node.getNodeId(), view))
+                        .toList(),
+                new NodeStatus.Disk(node.getDiskFreeBytes(), node.getDiskTotalBytes()));
     }
 
     static TransactionListing transaction(ListedTransaction wire) {

@@ -123,7 +123,10 @@ class RackViewsTest {
                 1,
                 1 << 30,
                 "17.0.15",
-                40);
+                40,
+                Optional.empty(),
+                List.of(),
+                new NodeStatus.Disk(1 << 20, 1 << 30));
     }
 
     private static Topic topic(Map<String, String> configs, List<List<Integer>> replicas) {

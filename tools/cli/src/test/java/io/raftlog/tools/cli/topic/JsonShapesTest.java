@@ -94,7 +94,10 @@ class JsonShapesTest {
                                     1,
                                     1 << 30,
                                     "17.0.15",
-                                    40)),
+                                    40,
+                                    Optional.empty(),
+                                    List.of(),
+                                    new NodeStatus.Disk(1 << 20, 1 << 30))),
                             "",
                             "",
                             true,
@@ -358,7 +361,10 @@ class JsonShapesTest {
                 1,
                 1 << 30,
                 "17.0.15",
-                40);
+                40,
+                Optional.empty(),
+                List.of(),
+                new NodeStatus.Disk(1 << 20, 1 << 30));
         var one = new ClusterDescription(
                 "c1",
                 OptionalInt.of(2),
@@ -407,7 +413,10 @@ class JsonShapesTest {
                 1,
                 1 << 30,
                 "17.0.15",
-                40);
+                40,
+                Optional.empty(),
+                List.of(),
+                new NodeStatus.Disk(1 << 20, 1 << 30));
         ClusterDescription one = new ClusterDescription(
                 "c1",
                 OptionalInt.of(2),
