@@ -314,6 +314,19 @@ class ClusterCommandsTest {
         assertThat(run.stdout() + run.stderr()).contains("raftlog cluster resume-moves");
     }
 
+    @Test
+    void aNewPartitionHasARaftGroupAndItsFirstElection() {
+        create("elected", 1);
+
+        await().atMost(DEADLINE)
+                .untilAsserted(() -> assertThat(stdoutOf("cluster", "raft", "elected"))
+                        .matches("GROUP +TERM +STATE +NODE 1\nelected/0 +\\d+ +healthy +leader\n"));
+
+        assertThat(stdoutOf("cluster", "raft", "-o", "jsonl"))
+                .containsPattern("\"group\":\"metadata\",\"term\":\\d+,\"leader\":1");
+        assertThat(stdoutOf("cluster", "elections")).containsPattern("elected/0 +\\d+ +1 +- +startup");
+    }
+
     private String stdoutOf(String... command) {
         TestStdio own = TestStdio.create(folder, Map.of(), "");
         assertThat(own.run(onCluster(command))).as(own.stderr()).isZero();

@@ -20,6 +20,8 @@ import picocli.CommandLine.Option;
         subcommands = {
             ClusterCommand.Info.class,
             ClusterCommand.Health.class,
+            ClusterRaft.class,
+            ClusterElections.class,
             ClusterCommand.Rebalance.class,
             ClusterCommand.PauseMoves.class,
             ClusterCommand.ResumeMoves.class,
