@@ -140,6 +140,7 @@ public final class TransactionHandler {
                             case PREPARE_ABORT -> ListedTransaction.State.ABORTING;
                             case EMPTY, COMPLETE_COMMIT, COMPLETE_ABORT -> ListedTransaction.State.STATE_UNSPECIFIED;
                         })
+                .setStartedAtMs(transaction.startedAtMs())
                 .setAgeMs(Math.max(0, clock.millis() - transaction.startedAtMs()))
                 .setTimeoutMs(transaction.timeoutMs())
                 .addAllPartitions(Assignments.byTopic(transaction.partitions(), metadata.image()));

@@ -2,6 +2,7 @@ package io.raftlog.client.admin;
 
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -12,6 +13,7 @@ import java.util.Optional;
  *
  * @param id the transactional id
  * @param member the group member that owns the transaction; empty for a Kafka producer
+ * @param startedAt when the transaction began, which tells it from others of the same transactional id
  * @param age the time since the transaction began
  * @param timeout the age at which the transaction is aborted if it is still open
  * @param partitions the partitions in the transaction; while it is committing or aborting, only those that have no
@@ -23,6 +25,7 @@ public record TransactionListing(
         int producerEpoch,
         State state,
         Optional<Member> member,
+        Instant startedAt,
         Duration age,
         Duration timeout,
         List<TopicPartition> partitions) {

@@ -218,6 +218,7 @@ public final class Descriptions {
                         : Optional.of(new TransactionListing.Member(
                                 wire.getGroupId(),
                                 ByteStrings.uuid(wire.getMemberId()).toString())),
+                Instant.ofEpochMilli(wire.getStartedAtMs()),
                 Duration.ofMillis(wire.getAgeMs()),
                 Duration.ofMillis(wire.getTimeoutMs()),
                 wire.getPartitionsList().stream()

@@ -6,6 +6,7 @@ import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.client.admin.TransactionListing.State;
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,7 @@ class LongTransactionTest {
                 0,
                 State.OPEN,
                 Optional.empty(),
+                Instant.EPOCH,
                 Duration.ofSeconds(seconds),
                 Duration.ofMinutes(1),
                 List.of(partitions));
