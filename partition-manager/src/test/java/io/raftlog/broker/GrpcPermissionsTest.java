@@ -248,7 +248,7 @@ class GrpcPermissionsTest {
                 "ListGroups", "",
                 "ListGroupConfigs", "",
                 "ListTransactions", "",
-                "GetGroupLag", "",
+                "GetGroupLag", "by_topic: true",
                 "DescribeGroup", "group_id: 'shared'",
                 "FetchOffsets", "group_id: 'shared'");
 

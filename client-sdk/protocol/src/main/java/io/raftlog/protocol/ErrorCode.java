@@ -35,6 +35,7 @@ public enum ErrorCode {
             1009, false, DID_NOT_HAPPEN, "With more partitions, keys map to other partitions and lose their order."),
     OFFSET_OUT_OF_RANGE(1010, false, DID_NOT_HAPPEN, "The offset lies before the log's start or beyond its end."),
     LIMIT_EXCEEDED(1011, false, DID_NOT_HAPPEN, "The request exceeds a limit of the cluster."),
+    PLAN_OUTDATED(1012, false, DID_NOT_HAPPEN, "The state that a plan was made for has changed."),
     UNKNOWN_NODE(1020, false, DID_NOT_HAPPEN, "No such node is registered."),
     INVALID_PLACEMENT(1021, false, DID_NOT_HAPPEN, "The replicas cannot be placed on these nodes."),
     CHANGE_IN_PROGRESS(1022, true, DID_NOT_HAPPEN, "Another change of the same replicas is in progress."),

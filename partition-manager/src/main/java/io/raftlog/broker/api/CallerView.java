@@ -224,9 +224,10 @@ public final class CallerView {
         List<PartitionLag> shown = only(lag.getPartitionsList(), partition -> showsTopic(partition.getTopic()));
         return shown.size() == lag.getPartitionsCount()
                 ? lag
-                : GroupLagHandler.totals(shown)
+                : GroupLagQuery.totals(shown)
                         .setGroupId(lag.getGroupId())
                         .setState(lag.getState())
+                        .setMembers(lag.getMembers())
                         .build();
     }
 

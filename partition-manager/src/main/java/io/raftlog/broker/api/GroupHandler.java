@@ -75,7 +75,8 @@ public final class GroupHandler {
     private final MetadataAccess metadata;
     private final GroupSettings settings;
     private final GroupOffsetHandler offsets;
-    private final GroupLagHandler lags;
+    private final LeaderQueries leaders;
+    private final CatchUpEstimator estimator;
     private final ResetOffsetsHandler resets;
 
     /** @param nanoTime a monotonic clock, used to measure how fast groups consume */
@@ -92,7 +93,8 @@ public final class GroupHandler {
         this.metadata = metadata;
         this.settings = settings;
         this.offsets = new GroupOffsetHandler(coordinator, transactions, metadata, new EndOffsets(leaders));
-        this.lags = new GroupLagHandler(coordinator, metadata, leaders, new CatchUpEstimator(nanoTime));
+        this.leaders = leaders;
+        this.estimator = new CatchUpEstimator(nanoTime);
         this.resets = new ResetOffsetsHandler(coordinator, metadata, leaders);
     }
 
@@ -204,7 +206,7 @@ public final class GroupHandler {
     }
 
     public CompletableFuture<GetGroupLagResponse> lag(GetGroupLagRequest request, CallerView view) {
-        return mapLags(request, view, lag -> CompletableFuture.completedFuture(view.filter(lag)))
+        return mapLags(request, view, CompletableFuture::completedFuture)
                 .thenApply(all ->
                         GetGroupLagResponse.newBuilder().addAllGroups(all).build());
     }
@@ -224,14 +226,24 @@ public final class GroupHandler {
                         .map(ListedGroup::getGroupId)
                         .filter(view::showsGroup)
                         .toList());
-        var rows = new GroupLagHandler.RowLimit(
+        var query = new GroupLagQuery(
+                coordinator,
+                metadata,
+                leaders,
+                estimator,
+                request.getGroupIdsCount() == 0,
                 Math.max(MIN_LAG_ROWS, settings.limits().offsets()));
         return groupIds.thenCompose(ids -> Futures.inBatches(
-                ids, MAX_GROUPS_IN_FLIGHT, id -> lagOrError(id, rows).thenCompose(mapper)));
+                ids,
+                MAX_GROUPS_IN_FLIGHT,
+                id -> lagOrError(id, query)
+                        .thenApply(view::filter)
+                        .thenApply(lag -> request.getByTopic() ? GroupLagQuery.byTopic(lag) : lag)
+                        .thenCompose(mapper)));
     }
 
-    private CompletableFuture<GroupLag> lagOrError(String groupId, GroupLagHandler.RowLimit rows) {
-        return atCoordinator(groupId, () -> lags.lag(groupId, rows))
+    private CompletableFuture<GroupLag> lagOrError(String groupId, GroupLagQuery query) {
+        return atCoordinator(groupId, () -> query.lag(groupId))
                 .exceptionally(failure -> GroupLag.newBuilder()
                         .setGroupId(groupId)
                         .setError(Protos.error(RequestException.unwrap(failure)))

@@ -24,6 +24,7 @@ import io.raftlog.protocol.v1.TopicToReset;
 import io.raftlog.protocol.v1.UndoResetRequest;
 import io.raftlog.protocol.v1.UndoResetResponse;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,11 +45,15 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
     CompletableFuture<ResetOffsetsResponse> reset(
             ResetOffsetsRequest request, Caller caller, Consumer<UUID> authorize) {
         if (request.getTargetCase() == ResetOffsetsRequest.TargetCase.TARGET_NOT_SET) {
-            throw RequestException.invalid("a target is needed: earliest, latest, offset, timestamp or shift_by");
+            throw RequestException.invalid("a target is needed: earliest, latest, offset, timestamp, shift_by or plan");
+        }
+        Map<String, OffsetMove> planned = new HashMap<>();
+        for (OffsetMove move : request.getPlan().getMovesList()) {
+            planned.put(move.getTopic() + "/" + move.getPartition().getPartition(), move);
         }
         return offsetsOfEmptyGroup(request.getGroupId())
                 .thenCompose(offsets -> select(offsets, request.getTopicsList()))
-                .thenCompose(selected -> plan(selected, authorize, from -> move(from, request)))
+                .thenCompose(selected -> plan(selected, authorize, from -> move(from, request, planned)))
                 .thenCompose(moves -> request.getApply()
                         ? withErrors(moves, coordinator.reset(request.getGroupId(), targets(moves), caller))
                         : CompletableFuture.completedFuture(moves))
@@ -138,16 +143,18 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
                 offsets.stream().sorted(Offset.BY_PARTITION).map(move).toList());
     }
 
-    private CompletableFuture<OffsetMove> move(Offset from, ResetOffsetsRequest request) {
+    private CompletableFuture<OffsetMove> move(
+            Offset from, ResetOffsetsRequest request, Map<String, OffsetMove> planned) {
         return LogBounds.query(leaders, from.partition())
-                .thenCompose(log -> target(from, request, log)
+                .thenCompose(log -> target(from, request, planned, log)
                         .thenApply(to -> move(from, Math.max(log.start(), Math.min(log.end(), to)), log)))
                 .exceptionally(failure -> move(from, from.offset(), UNKNOWN)
                         .setError(Protos.error(RequestException.unwrap(failure).refusal())))
                 .thenApply(OffsetMove.Builder::build);
     }
 
-    private CompletableFuture<Long> target(Offset from, ResetOffsetsRequest request, LogBounds log) {
+    private CompletableFuture<Long> target(
+            Offset from, ResetOffsetsRequest request, Map<String, OffsetMove> planned, LogBounds log) {
         long position = from.offset() < 0 ? log.start() : from.offset();
         return switch (request.getTargetCase()) {
             case EARLIEST -> CompletableFuture.completedFuture(log.start());
@@ -158,8 +165,27 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
             case TIMESTAMP ->
                 leaders.offset(from.partition(), new OffsetPosition.AtTime(request.getTimestamp()))
                         .thenApply(found -> found.offset() < 0 ? log.end() : found.offset());
+            case PLAN -> CompletableFuture.completedFuture(plannedTarget(from, planned, log));
             case TARGET_NOT_SET -> throw new AssertionError(request);
         };
+    }
+
+    private static long plannedTarget(Offset from, Map<String, OffsetMove> planned, LogBounds log) {
+        String partition = from.topic() + "/" + from.partition().partition();
+        OffsetMove move = planned.get(partition);
+        if (move == null) {
+            throw outdated("the plan does not cover " + partition);
+        } else if (move.getFromOffset() != from.offset()) {
+            throw outdated("the committed offset of " + partition + " has changed since the plan was made");
+        } else if (move.getToOffset() < log.start() || move.getToOffset() > log.end()) {
+            throw outdated("the planned offset " + move.getToOffset() + " is not in " + partition
+                    + ", which has the offsets from " + log.start() + " to " + log.end());
+        }
+        return move.getToOffset();
+    }
+
+    private static RequestException outdated(String message) {
+        return new RequestException(ErrorCode.PLAN_OUTDATED, message, "make a new plan");
     }
 
     private static OffsetMove.Builder move(Offset from, long to, LogBounds log) {

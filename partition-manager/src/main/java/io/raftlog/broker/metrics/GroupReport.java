@@ -5,14 +5,11 @@ import io.raftlog.protocol.v1.GetGroupHistoryRequest;
 import io.raftlog.protocol.v1.GetGroupHistoryResponse;
 import io.raftlog.protocol.v1.GetGroupLagRequest;
 import io.raftlog.protocol.v1.GroupLag;
-import io.raftlog.protocol.v1.PartitionLag;
 import io.raftlog.protocol.v1.Rebalance;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 
 /**
  * The data about one consumer group that the metrics need. A report has no per-partition data, because the reports of
@@ -33,7 +30,7 @@ record GroupReport(String groupId, List<TopicLag> lags, List<Epoch> rebalances) 
      * Returns reports for all groups, skipping those whose lag query fails. Fails unless this node is the coordinator.
      */
     static CompletableFuture<List<GroupReport>> all(GroupHandler groups) {
-        return groups.mapLags(GetGroupLagRequest.getDefaultInstance(), lag -> query(groups, lag))
+        return groups.mapLags(GetGroupLagRequest.newBuilder().setByTopic(true).build(), lag -> query(groups, lag))
                 .thenApply(reports -> reports.stream().flatMap(Optional::stream).toList());
     }
 
@@ -51,27 +48,13 @@ record GroupReport(String groupId, List<TopicLag> lags, List<Epoch> rebalances) 
     static GroupReport of(GroupLag lag, List<Rebalance> rebalances) {
         return new GroupReport(
                 lag.getGroupId(),
-                lag.getPartitionsList().stream()
-                        .collect(Collectors.groupingBy(PartitionLag::getTopic))
-                        .entrySet()
-                        .stream()
-                        .map(topic -> sum(lag.getGroupId(), topic.getKey(), topic.getValue()))
+                lag.getTopicsList().stream()
+                        .map(topic -> new TopicLag(
+                                lag.getGroupId(), topic.getTopic(), topic.getRecords(), topic.getBehindMs()))
                         .toList(),
                 rebalances.stream()
                         .map(rebalance ->
                                 new Epoch(rebalance.getGroupEpoch(), rebalance.getCause(), rebalance.getAtMs()))
                         .toList());
-    }
-
-    private static TopicLag sum(String groupId, String topic, List<PartitionLag> partitions) {
-        LongSummaryStatistics records =
-                partitions.stream().mapToLong(PartitionLag::getRecords).summaryStatistics();
-        LongSummaryStatistics behindMs =
-                partitions.stream().mapToLong(PartitionLag::getBehindMs).summaryStatistics();
-        return new TopicLag(
-                groupId,
-                topic,
-                records.getMin() >= 0 ? records.getSum() : -1,
-                behindMs.getMin() >= 0 ? behindMs.getMax() : -1);
     }
 }

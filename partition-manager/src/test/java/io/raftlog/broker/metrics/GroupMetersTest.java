@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.v1.GroupLag;
-import io.raftlog.protocol.v1.PartitionLag;
 import io.raftlog.protocol.v1.Rebalance;
+import io.raftlog.protocol.v1.TopicLag;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -47,7 +47,7 @@ class GroupMetersTest {
         return GroupReport.of(
                 GroupLag.newBuilder()
                         .setGroupId(groupId)
-                        .addPartitions(PartitionLag.newBuilder().setTopic("t"))
+                        .addTopics(TopicLag.newBuilder().setTopic("t"))
                         .build(),
                 List.of(Rebalance.newBuilder().setAtMs(rebalancedAtMs).build()));
     }

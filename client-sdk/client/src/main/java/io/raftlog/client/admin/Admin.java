@@ -75,6 +75,13 @@ public interface Admin {
     CompletableFuture<GroupLag> groupLag(String groupId);
 
     /**
+     * Returns the lag of all consumer groups that the caller may describe, ordered by id. It is one request, in which the
+     * coordinator asks for each partition's end offset once, however many groups read it. Records that are written during
+     * the request may not count.
+     */
+    CompletableFuture<List<GroupLagListing>> listGroupLags();
+
+    /**
      * Returns the rebalances of a group with their causes, newest first.
      *
      * @param limit the maximum number of rebalances to return, or 0 for all that are retained
@@ -84,6 +91,15 @@ public interface Admin {
     /** Sets a group's committed offsets, forward or backward. Refused while the group has members. */
     CompletableFuture<OffsetReset> resetOffsets(
             String groupId, OffsetReset.Scope scope, OffsetReset.Target target, ChangeMode mode);
+
+    /**
+     * Sets exactly the offsets of a dry run of {@link #resetOffsets}, even if the end of a partition has moved since.
+     * Refused with {@code PLAN_OUTDATED} if a committed offset has changed, or if a planned offset is no longer in the
+     * log.
+     *
+     * @throws IllegalArgumentException if the plan has no moves, or a move has a problem
+     */
+    CompletableFuture<OffsetReset> applyReset(OffsetReset plan);
 
     /** Restores the offsets from before the last applied reset. Refused while the group has members. */
     CompletableFuture<OffsetReset> undoReset(String groupId, ChangeMode mode);

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
 /** Binds the {@code Groups} service to its handler, and declares the permissions of each method. */
 final class GroupService {
     /**
-     * How many lag queries, each for one group, may run concurrently. One at a time would be too slow: {@code raftlog
-     * group lag} sends a query for every group, and a query waits a second or more if a partition has no leader.
+     * How many lag queries, each for one group, may run concurrently. One at a time would be too slow, because a
+     * query waits a second or more if a partition has no leader.
      */
     private static final int LAG_QUEUES = 32;
 

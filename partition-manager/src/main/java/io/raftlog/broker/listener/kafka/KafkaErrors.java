@@ -123,6 +123,7 @@ final class KafkaErrors {
                     OFFSET_BEYOND_END,
                     OFFSET_WOULD_GO_BACK,
                     NOTHING_TO_UNDO,
+                    PLAN_OUTDATED,
                     LOGIN_UNAVAILABLE,
                     TLS_HANDSHAKE_FAILED,
                     CERTIFICATE_UNUSABLE,

@@ -17,8 +17,12 @@ final class FixedLogs implements LeaderQueries {
     /** Whether offset 19 is a transaction marker instead of a record. */
     boolean endsWithMarker;
 
+    /** The number of queries so far. */
+    int queries;
+
     @Override
     public CompletableFuture<TimedOffset> offset(PartitionId partition, OffsetPosition position) {
+        queries++;
         return unreadable.equals(OptionalInt.of(partition.partition()))
                 ? new RequestException(ErrorCode.NOT_READY, "no leader", "").toFuture()
                 : CompletableFuture.completedFuture(
@@ -27,6 +31,7 @@ final class FixedLogs implements LeaderQueries {
 
     @Override
     public CompletableFuture<TimedOffset> recordAt(PartitionId partition, long offset) {
+        queries++;
         return CompletableFuture.completedFuture(new TimedOffset(endsWithMarker && offset == 19 ? 20 : offset, offset));
     }
 }

@@ -11,6 +11,7 @@ import io.raftlog.protocol.v1.GetGroupLagRequest;
 import io.raftlog.protocol.v1.GetGroupLagResponse;
 import io.raftlog.protocol.v1.GroupLag;
 import io.raftlog.protocol.v1.PartitionLag;
+import io.raftlog.protocol.v1.TopicLag;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -82,6 +83,45 @@ class GroupLagTest {
         assertThat(lag().getPartitionsList())
                 .extracting(PartitionLag::getRecords)
                 .containsExactly(0L, 0L, 2L);
+    }
+
+    @Test
+    void theLagByTopicIsTheSumOfItsPartitions() {
+        int epoch = join();
+        groups.await(groups.commit(Optional.of(new MemberEpoch(MEMBER, epoch)), 1, 14));
+
+        GroupLag lag = allByTopic().get(0);
+
+        assertThat(lag.getMembers()).isEqualTo(1);
+        assertThat(lag.getPartitionsList()).isEmpty();
+        assertThat(lag.getTopicsList())
+                .containsExactly(TopicLag.newBuilder()
+                        .setTopic(SimulatedGroups.TOPIC)
+                        .setRecords(26)
+                        .setBehindMs(9)
+                        .build());
+        logs.unreadable = OptionalInt.of(2);
+        assertThat(allByTopic().get(0).getTopics(0).getRecords()).isEqualTo(-1);
+    }
+
+    @Test
+    void groupsShareTheQueriesToTheLeaders() {
+        groups.await(groups.commit("first", List.of(groups.offset(0, 12))));
+        long records = allByTopic().get(0).getRecords();
+        int queriesOfOne = logs.queries;
+        IntStream.range(1, 1_200).forEach(i -> groups.await(groups.commit("g" + i, List.of(groups.offset(0, 12)))));
+        logs.queries = 0;
+
+        List<GroupLag> lags = allByTopic();
+
+        assertThat(lags).hasSize(1_200).extracting(GroupLag::getRecords).containsOnly(records);
+        assertThat(logs.queries).isPositive().isEqualTo(queriesOfOne);
+    }
+
+    private List<GroupLag> allByTopic() {
+        return groups.await(groups.handler(logs)
+                        .lag(GetGroupLagRequest.newBuilder().setByTopic(true).build(), CallerView.UNRESTRICTED))
+                .getGroupsList();
     }
 
     private int join() {

@@ -3,12 +3,15 @@ package io.raftlog.client.internal.admin;
 import com.google.protobuf.ByteString;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.GroupLag;
+import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.client.admin.GroupRebalance;
 import io.raftlog.client.admin.GroupState;
 import io.raftlog.client.admin.InFlightRecord;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.client.routing.ClientWire;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.AssignedTopic;
 import io.raftlog.protocol.v1.GetGroupLagResponse;
 import io.raftlog.protocol.v1.GroupInfo;
@@ -105,6 +108,50 @@ final class GroupDescriptions {
     static GetGroupLagResponse checkGroupErrors(GetGroupLagResponse response) {
         response.getGroupsList().forEach(ClientWire::checkError);
         return response;
+    }
+
+    /**
+     * Translates the response for all groups. A group that was deleted during the request is left out. Throws if an entry
+     * has a retriable error, as after a change of the coordinator.
+     */
+    static List<GroupLagListing> lagListings(GetGroupLagResponse response) {
+        List<GroupLagListing> listings = new ArrayList<>();
+        for (io.raftlog.protocol.v1.GroupLag lag : response.getGroupsList()) {
+            if (!lag.hasError()) {
+                listings.add(listing(lag));
+                continue;
+            }
+            Refusal refusal = ClientWire.decode(lag.getError()).refusal();
+            if (refusal.code().retriable()) {
+                ClientWire.checkError(lag);
+            } else if (refusal.code() != ErrorCode.UNKNOWN_GROUP) {
+                listings.add(new GroupLagListing(
+                        lag.getGroupId(),
+                        GroupState.UNKNOWN,
+                        0,
+                        OptionalLong.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(),
+                        refusal.toString()));
+            }
+        }
+        return List.copyOf(listings);
+    }
+
+    private static GroupLagListing listing(io.raftlog.protocol.v1.GroupLag lag) {
+        return new GroupLagListing(
+                lag.getGroupId(),
+                state(lag.getState()),
+                lag.getMembers(),
+                offset(lag.getRecords()),
+                time(lag.getBehindMs()),
+                time(lag.getCaughtUpInMs()),
+                lag.getTopicsList().stream()
+                        .map(topic -> new GroupLagListing.TopicLag(
+                                topic.getTopic(), offset(topic.getRecords()), time(topic.getBehindMs())))
+                        .toList(),
+                "");
     }
 
     static GroupLag lag(io.raftlog.protocol.v1.GroupLag lag) {

@@ -7,6 +7,7 @@ import io.raftlog.client.admin.CompactionReport;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.GroupLag;
+import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.GroupRebalance;
 import io.raftlog.client.admin.NewTopic;
@@ -301,6 +302,15 @@ public final class RoutedAdmin implements Admin {
     }
 
     @Override
+    public CompletableFuture<List<GroupLagListing>> listGroupLags() {
+        return forApplications(router.callCoordinator(
+                GroupsGrpc.getGetGroupLagMethod(),
+                GetGroupLagRequest.newBuilder().setByTopic(true).build(),
+                GroupDescriptions::lagListings,
+                router.requestTimeout()));
+    }
+
+    @Override
     public CompletableFuture<List<GroupRebalance>> groupHistory(String groupId, int limit) {
         return forApplications(router.callCoordinator(
                         GroupsGrpc.getGetGroupHistoryMethod(),
@@ -334,9 +344,39 @@ public final class RoutedAdmin implements Admin {
         } else {
             throw new AssertionError(target);
         }
-        return forApplications(router.changeAtCoordinator(GroupsGrpc.getResetOffsetsMethod(), request.build())
+        return reset(request.build());
+    }
+
+    @Override
+    public CompletableFuture<OffsetReset> applyReset(OffsetReset plan) {
+        if (plan.moves().isEmpty()
+                || plan.moves().stream().anyMatch(move -> !move.problem().isEmpty())) {
+            throw new IllegalArgumentException("the plan has no moves, or a move with a problem");
+        }
+        ResetOffsetsRequest.Builder request =
+                ResetOffsetsRequest.newBuilder().setGroupId(plan.groupId()).setApply(true);
+        Map<String, TopicToReset.Builder> topics = new HashMap<>();
+        for (OffsetReset.Move move : plan.moves()) {
+            TopicPartition partition = move.partition();
+            topics.computeIfAbsent(
+                            partition.topic(),
+                            topic -> request.addTopicsBuilder().setTopic(topic))
+                    .addPartitions(partition.partition());
+            request.getPlanBuilder()
+                    .addMovesBuilder()
+                    .setTopic(partition.topic())
+                    .setFromOffset(move.from().orElse(-1))
+                    .setToOffset(move.to().orElse(-1))
+                    .getPartitionBuilder()
+                    .setPartition(partition.partition());
+        }
+        return reset(request.build());
+    }
+
+    private CompletableFuture<OffsetReset> reset(ResetOffsetsRequest request) {
+        return forApplications(router.changeAtCoordinator(GroupsGrpc.getResetOffsetsMethod(), request)
                 .thenApply(response -> new OffsetReset(
-                        groupId,
+                        request.getGroupId(),
                         response.getApplied(),
                         GroupDescriptions.moves(response.getMovesList()),
                         Optional.empty())));

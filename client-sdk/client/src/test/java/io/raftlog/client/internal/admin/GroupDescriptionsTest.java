@@ -22,6 +22,27 @@ class GroupDescriptionsTest {
                 .build();
 
         assertNotCoordinator(() -> GroupDescriptions.checkGroupErrors(response));
+        assertNotCoordinator(() -> GroupDescriptions.lagListings(response));
+    }
+
+    @Test
+    void aListOfLagsOmitsADeletedGroupAndHasNoLagForARefusedOne() {
+        var response = GetGroupLagResponse.newBuilder()
+                .addGroups(GroupLag.newBuilder()
+                        .setGroupId("deleted")
+                        .setError(Error.newBuilder().setCode(ErrorCode.UNKNOWN_GROUP.id())))
+                .addGroups(GroupLag.newBuilder()
+                        .setGroupId("refused")
+                        .setError(Error.newBuilder()
+                                .setCode(ErrorCode.LIMIT_EXCEEDED.id())
+                                .setMessage("too many partitions")))
+                .build();
+
+        assertThat(GroupDescriptions.lagListings(response)).singleElement().satisfies(listing -> {
+            assertThat(listing.groupId()).isEqualTo("refused");
+            assertThat(listing.records()).isEmpty();
+            assertThat(listing.problem()).contains("too many partitions");
+        });
     }
 
     @Test

@@ -1,19 +1,12 @@
 package io.raftlog.tools.cli.group;
 
 import io.raftlog.client.admin.GroupLag;
-import io.raftlog.client.admin.GroupListing;
-import io.raftlog.client.error.RefusedException;
-import io.raftlog.protocol.ErrorCode;
+import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Table;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,34 +32,19 @@ final class GroupLagCommand extends Subcommand {
             output().print(lag, GroupLagCommand::ofOne);
             return ExitCode.OK;
         }
-        Map<String, CompletableFuture<GroupLag>> requests = new LinkedHashMap<>();
-        for (GroupListing each : await(admin().listGroups())) {
-            requests.put(each.groupId(), admin().groupLag(each.groupId()));
-        }
-        List<GroupLag> all = new ArrayList<>();
-        for (CompletableFuture<GroupLag> each : requests.values()) {
-            try {
-                all.add(await(each));
-            } catch (ExecutionException e) {
-                // A group may have expired, or been deleted, since it was listed.
-                if (!(e.getCause() instanceof RefusedException refused && refused.code() == ErrorCode.UNKNOWN_GROUP)) {
-                    throw e;
-                }
-            }
-        }
-        output().print(all, GroupLagCommand::ofAll);
+        output().print(await(admin().listGroupLags()), GroupLagCommand::ofAll);
         return ExitCode.OK;
     }
 
-    private static List<String> ofAll(List<GroupLag> groups) {
+    private static List<String> ofAll(List<GroupLagListing> groups) {
         Table table = new Table("GROUP", "STATE", "LAG", "BEHIND", "CATCHES UP IN");
-        for (GroupLag each : groups) {
+        for (GroupLagListing each : groups) {
             table.row(
                     Names.shellWord(each.groupId()),
                     each.state(),
                     Groups.orElse(each.records(), "unknown"),
                     Groups.duration(each.behind()),
-                    Groups.duration(each.caughtUpIn()));
+                    each.problem().isEmpty() ? Groups.duration(each.caughtUpIn()) : each.problem());
         }
         return table.lines();
     }

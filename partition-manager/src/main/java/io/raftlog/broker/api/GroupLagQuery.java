@@ -24,62 +24,77 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the lag of a group, in records and in time, over all partitions of the topics that it reads. For a partition
- * without a committed offset, lag is measured from the log start, because a group that starts anywhere else commits its
- * start position before it reads. If the lag of any partition is unknown, the total is unknown.
+ * Computes the lags of the groups of one request, in records and in time, over all partitions of the topics that they
+ * read. For a partition without a committed offset, lag is measured from the log start, because a group that starts
+ * anywhere else commits its start position before it reads. If the lag of any partition is unknown, the total is unknown.
+ *
+ * <p>The groups share the queries to the leaders. So records that are written during the request may not count.
  *
  * <p>Thread-safe.
  */
-record GroupLagHandler(
-        GroupCoordinator coordinator, MetadataAccess metadata, LeaderQueries leaders, CatchUpEstimator estimator) {
+final class GroupLagQuery {
     private static final long UNKNOWN = -1;
 
     private static final int MAX_PARTITIONS_IN_FLIGHT = 128;
 
+    private final GroupCoordinator coordinator;
+    private final MetadataAccess metadata;
+    private final LeaderQueries leaders;
+    private final CatchUpEstimator estimator;
+    private final boolean allGroups;
+    private final long maxRows;
+    private final AtomicLong rows = new AtomicLong();
+
     /**
-     * Limits the number of partitions and members that one request visits, because a small request can cover many.
-     *
-     * <p>Thread-safe.
+     * @param allGroups whether the request covers all groups instead of naming some
+     * @param maxRows limits the partitions and members that the request visits, because a small request can cover many
      */
-    static final class RowLimit {
-        private final long maxRows;
-        private final AtomicLong rows = new AtomicLong();
-
-        RowLimit(long maxRows) {
-            this.maxRows = maxRows;
-        }
-
-        /** Counts visited partitions or members. Returns the refusal if the request has exceeded its limit. */
-        Optional<Refusal> add(long count) {
-            return rows.addAndGet(count) <= maxRows
-                    ? Optional.empty()
-                    : Optional.of(new Refusal(
-                            ErrorCode.LIMIT_EXCEEDED,
-                            "the groups of this request read more than " + maxRows + " partitions",
-                            "name fewer groups: raftlog group lag GROUP"));
-        }
+    GroupLagQuery(
+            GroupCoordinator coordinator,
+            MetadataAccess metadata,
+            LeaderQueries leaders,
+            CatchUpEstimator estimator,
+            boolean allGroups,
+            long maxRows) {
+        this.coordinator = coordinator;
+        this.metadata = metadata;
+        this.leaders = new MemoizedLeaderQueries(leaders);
+        this.estimator = estimator;
+        this.allGroups = allGroups;
+        this.maxRows = maxRows;
     }
 
-    CompletableFuture<GroupLag> lag(String groupId, RowLimit rows) {
-        Optional<Refusal> exceeded = rows.add(0);
+    CompletableFuture<GroupLag> lag(String groupId) {
+        Optional<Refusal> exceeded = countRows(0);
         if (exceeded.isPresent()) {
             return new RequestException(exceeded.get()).toFuture();
         }
         return coordinator
                 .describe(groupId)
-                .thenCombine(
-                        coordinator.offsets(groupId, Optional.empty()), (group, offsets) -> lag(group, offsets, rows))
+                .thenCombine(coordinator.offsets(groupId, Optional.empty()), this::lag)
                 .thenCompose(Function.identity());
     }
 
-    private CompletableFuture<GroupLag> lag(GroupInfo group, GroupOffsets offsets, RowLimit rows) {
+    /** Counts visited partitions or members. Returns the refusal if the request has exceeded its limit. */
+    private Optional<Refusal> countRows(long count) {
+        return rows.addAndGet(count) <= maxRows
+                ? Optional.empty()
+                : Optional.of(new Refusal(
+                        ErrorCode.LIMIT_EXCEEDED,
+                        "the groups of this request read more than " + maxRows + " partitions",
+                        "name fewer groups: raftlog group lag GROUP"));
+    }
+
+    private CompletableFuture<GroupLag> lag(GroupInfo group, GroupOffsets offsets) {
         MetadataImage image = metadata.image();
         Map<PartitionId, GroupMember> owners = new HashMap<>();
         for (GroupMember member : group.getMembersList()) {
@@ -93,7 +108,7 @@ record GroupLagHandler(
                 .forEach(topic -> IntStream.range(0, topic.partitions().size())
                         .mapToObj(topic::partitionId)
                         .forEach(partitions::add));
-        RequestException.throwIfPresent(rows.add(Math.max(partitions.size(), group.getMembersCount())));
+        RequestException.throwIfPresent(countRows(Math.max(partitions.size(), group.getMembersCount())));
         List<Offset> sorted = partitions.stream()
                 .flatMap(partition ->
                         image.topic(partition.topicId()).map(topic -> offsets.of(partition, topic.name())).stream())
@@ -157,8 +172,13 @@ record GroupLagHandler(
     }
 
     private GroupLag total(GroupInfo group, List<PartitionLag> partitions) {
-        GroupLag.Builder lag = totals(partitions).setGroupId(group.getGroupId()).setState(group.getState());
-        if (lag.getRecords() != UNKNOWN) {
+        GroupLag.Builder lag = totals(partitions)
+                .setGroupId(group.getGroupId())
+                .setState(group.getState())
+                .setMembers(group.getMembersCount());
+        // The estimator holds few groups. Thousands of idle ones would evict the samples of those that are running.
+        boolean sampled = !allGroups || group.getMembersCount() > 0;
+        if (sampled && lag.getRecords() != UNKNOWN) {
             long processed =
                     partitions.stream().mapToLong(PartitionLag::getEndOffset).sum() - lag.getRecords();
             lag.setCaughtUpInMs(estimator.estimateMs(group.getGroupId(), processed, lag.getRecords()));
@@ -177,5 +197,20 @@ record GroupLagHandler(
                 .setBehindMs(behindMs.getMin() >= 0 ? Math.max(0, behindMs.getMax()) : UNKNOWN)
                 .setCaughtUpInMs(UNKNOWN)
                 .addAllPartitions(partitions);
+    }
+
+    /** Replaces the partitions of a lag with their totals by topic. */
+    static GroupLag byTopic(GroupLag lag) {
+        GroupLag.Builder summary = lag.toBuilder().clearPartitions();
+        lag.getPartitionsList().stream()
+                .collect(Collectors.groupingBy(PartitionLag::getTopic, TreeMap::new, Collectors.toList()))
+                .forEach((topic, partitions) -> {
+                    GroupLag.Builder totals = totals(partitions);
+                    summary.addTopicsBuilder()
+                            .setTopic(topic)
+                            .setRecords(totals.getRecords())
+                            .setBehindMs(totals.getBehindMs());
+                });
+        return summary.build();
     }
 }
