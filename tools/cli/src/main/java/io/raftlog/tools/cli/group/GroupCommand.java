@@ -7,11 +7,9 @@ import io.raftlog.client.admin.GroupRebalance;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.client.admin.Permission;
 import io.raftlog.model.Acl.Operation;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
-import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Table;
 import java.util.ArrayList;
@@ -191,7 +189,7 @@ public final class GroupCommand {
         protected ExitCode run() throws Exception {
             // Report an unknown group before prompting for confirmation.
             GroupDescription found = Groups.await(this, group, admin().describeGroup(group));
-            requireEmpty(found);
+            Groups.requireEmpty(found);
             if (!dryRun) {
                 confirm("This deletes the committed offsets of group " + group + ".", group);
                 Groups.await(this, group, admin().deleteGroup(group));
@@ -200,15 +198,6 @@ public final class GroupCommand {
                             new Deleted(group, !dryRun),
                             view -> List.of((dryRun ? "would delete group " : "deleted group ") + view.groupId()));
             return ExitCode.OK;
-        }
-
-        private void requireEmpty(GroupDescription found) {
-            if (!found.members().isEmpty()) {
-                throw CommandFailure.of(
-                        ErrorCode.GROUP_NOT_EMPTY,
-                        "group \"" + group + "\" has running members",
-                        "stop them; list them: raftlog group members " + Names.shellWord(group));
-            }
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.raftlog.tools.cli.group;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupState;
@@ -25,9 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param behindMs the time lag of the partition that is furthest behind; empty if unknown
  * @param caughtUpInMs the time that the group needs to catch up at its current pace; empty if it never will, or if that
  *     is unknown
- * @param why the most important problem; empty if there is none
  */
-record GroupView(
+public record GroupView(
         String groupId,
         GroupState state,
         int epoch,
@@ -40,7 +40,7 @@ record GroupView(
         Optional<Long> caughtUpInMs,
         List<Partition> partitions,
         List<Member> members,
-        String why) {
+        Diagnosis why) {
     /** A record whose processing takes longer than this counts as slow. */
     private static final Duration SLOW_THRESHOLD = Duration.ofSeconds(10);
 
@@ -53,7 +53,7 @@ record GroupView(
      * @param inFlightOffset the offset of the record being processed; empty if none is
      * @param state {@code ok}, or a description of the partition's problem
      */
-    record Partition(
+    public record Partition(
             String topic,
             int partition,
             OptionalLong committed,
@@ -67,13 +67,35 @@ record GroupView(
             String state) {}
 
     /** A member's description, with the display name that tables use for it. */
-    record Member(String name, @JsonUnwrapped GroupDescription.Member member) {
+    public record Member(String name, @JsonUnwrapped GroupDescription.Member member) {
         static Member of(GroupDescription.Member member) {
             return new Member(Groups.name(member), member);
         }
     }
 
-    static GroupView of(GroupDescription group, GroupLag lag) {
+    /**
+     * The most important problem of a group.
+     *
+     * @param problem empty if there is none
+     * @param slowRecord the record that a member is stuck on, if that is the problem
+     */
+    public record Diagnosis(String problem, Optional<InFlightRecord> slowRecord) {
+        Diagnosis(String problem) {
+            this(problem, Optional.empty());
+        }
+
+        @JsonValue
+        String text() {
+            return problem
+                    + slowRecord
+                            .map(record -> ". See what it works on:  raftlog consume "
+                                    + record.partition().topic() + " -p "
+                                    + record.partition().partition() + " --from " + record.offset() + " -n 1")
+                            .orElse("");
+        }
+    }
+
+    public static GroupView of(GroupDescription group, GroupLag lag) {
         Map<String, String> names = new HashMap<>();
         Map<TopicPartition, String> targets = new HashMap<>();
         group.members().forEach(member -> {
@@ -152,9 +174,9 @@ record GroupView(
         return "record " + record.offset() + " in progress for " + Units.duration(record.since());
     }
 
-    private static String why(GroupDescription group, GroupLag lag, Map<String, String> names) {
+    private static Diagnosis why(GroupDescription group, GroupLag lag, Map<String, String> names) {
         if (group.members().isEmpty()) {
-            return lag.records().orElse(1) > 0 ? "no member is running" : "";
+            return new Diagnosis(lag.records().orElse(1) > 0 ? "no member is running" : "");
         }
         Optional<String> stalled = group.members().stream()
                 .filter(member -> member.idle().compareTo(SLOW_THRESHOLD) >= 0)
@@ -163,8 +185,8 @@ record GroupView(
         for (GroupDescription.Member member : group.members()) {
             Duration heartbeatAge = member.heartbeatAge().orElse(Duration.ZERO);
             if (heartbeatAge.compareTo(group.sessionTimeout().dividedBy(2)) > 0) {
-                return Groups.name(member) + " has sent no heartbeat for " + Units.duration(heartbeatAge) + "; after "
-                        + Units.duration(group.sessionTimeout()) + " its partitions go to others";
+                return new Diagnosis(Groups.name(member) + " has sent no heartbeat for " + Units.duration(heartbeatAge)
+                        + "; after " + Units.duration(group.sessionTimeout()) + " its partitions go to others");
             }
         }
         Optional<GroupLag.Partition> slowest = lag.partitions().stream()
@@ -174,14 +196,12 @@ record GroupView(
             InFlightRecord record = slowest.get().inFlight().orElseThrow();
             String reader =
                     slowest.get().member().map(id -> names.getOrDefault(id, id)).orElse("its reader");
-            return stalled.orElse(reader + " is slow but making progress") + ". See what it works on:  raftlog consume "
-                    + record.partition().topic() + " -p " + record.partition().partition() + " --from "
-                    + record.offset() + " -n 1";
+            return new Diagnosis(stalled.orElse(reader + " is slow but making progress"), Optional.of(record));
         }
         if (stalled.isPresent()) {
-            return stalled.get();
+            return new Diagnosis(stalled.get());
         }
-        return group.members().stream()
+        return new Diagnosis(group.members().stream()
                 .filter(member -> !member.target().containsAll(member.assigned()))
                 .findFirst()
                 .map(member -> "others wait for " + Groups.name(member) + " to revoke "
@@ -190,7 +210,7 @@ record GroupView(
                                         .filter(each -> !member.target().contains(each))
                                         .count(),
                                 "partition"))
-                .orElse("");
+                .orElse(""));
     }
 
     private static String stalled(GroupDescription.Member member) {
@@ -224,8 +244,8 @@ record GroupView(
             }
             lines.addAll(table.lines());
         }
-        if (!why.isEmpty()) {
-            lines.add("why: " + why);
+        if (!why.problem().isEmpty()) {
+            lines.add("why: " + why.text());
         }
         return lines;
     }

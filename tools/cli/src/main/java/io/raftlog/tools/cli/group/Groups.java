@@ -17,8 +17,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** Lookups and formats that the group commands share. */
-final class Groups {
+/** Lookups and formats that the group commands and the console share. */
+public final class Groups {
     private static final int ID_CHARACTERS = 8;
 
     private Groups() {}
@@ -52,6 +52,16 @@ final class Groups {
                 ErrorCode.UNKNOWN_GROUP,
                 "group \"" + Names.printable(group) + "\" does not exist on the cluster at " + cluster + ".",
                 hints.toArray(String[]::new));
+    }
+
+    /** Throws {@link CommandFailure} if the group has members. */
+    public static void requireEmpty(GroupDescription group) {
+        if (!group.members().isEmpty()) {
+            throw CommandFailure.of(
+                    ErrorCode.GROUP_NOT_EMPTY,
+                    "group \"" + group.groupId() + "\" has running members",
+                    "stop them; list them: raftlog group members " + Names.shellWord(group.groupId()));
+        }
     }
 
     static String duration(Optional<Duration> duration) {

@@ -7,15 +7,15 @@ import io.raftlog.tools.cli.output.Table;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The text output of {@code group reset-offsets} and {@code group undo}, including their dry runs. */
-record OffsetResetView(OffsetReset reset) {
+/** The output of {@code group reset-offsets} and {@code group undo}, including their dry runs. */
+public record OffsetResetView(OffsetReset reset) {
     /** Returns the change of the committed offset. A missing committed offset counts as the log start offset. */
-    private static long delta(Move move) {
+    public static long delta(Move move) {
         return move.to().orElse(move.firstOffset()) - move.from().orElse(move.firstOffset());
     }
 
     /** Whether any offset changes. */
-    boolean changes() {
+    public boolean changes() {
         return reset.moves().stream()
                 .anyMatch(each -> moves(each) && !each.from().equals(each.to()));
     }
@@ -40,7 +40,8 @@ record OffsetResetView(OffsetReset reset) {
         return lines;
     }
 
-    private String summary() {
+    /** Says how many records are processed again or left out. */
+    public String summary() {
         long back = reset.moves().stream()
                 .filter(each -> moves(each) && delta(each) < 0)
                 .count();

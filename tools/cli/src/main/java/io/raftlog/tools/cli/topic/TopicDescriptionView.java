@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param futureRecords for each partition that has records with a future timestamp, the first such record
  * @param racks the rack of each node that has one; left out if none has
  */
-record TopicDescriptionView(
+public record TopicDescriptionView(
         @JsonUnwrapped @JsonIgnoreProperties("partitions") Topic topic,
         int acknowledgedOn,
         @Nullable Long records,
@@ -49,7 +49,7 @@ record TopicDescriptionView(
      *     respond
      * @param state {@code ok}, {@code no leader}, {@code not writable yet}, or a description of the replicas' problems
      */
-    record Partition(
+    public record Partition(
             @JsonUnwrapped Topic.Partition layout,
             @Nullable Long firstOffset,
             @Nullable Long nextOffset,
@@ -88,6 +88,11 @@ record TopicDescriptionView(
                         .toList(),
                 futureRecords,
                 new TreeMap<>(description.racks()));
+    }
+
+    /** Creates the view of a topic without searching for records with a future timestamp. */
+    public static TopicDescriptionView of(TopicDescription description) {
+        return of(description, List.of());
     }
 
     private static Partition partition(TopicDescription.Partition described) {
@@ -137,7 +142,7 @@ record TopicDescriptionView(
         if (topic.hidesConfigs()) {
             lines.add("configs        hidden: they need the permission describe-configs on the topic");
         } else if (topic.effectiveConfigs().containsKey("cleanup.policy")) {
-            lines.add("keeps          " + keeps());
+            lines.add("keeps          " + keeps(topic));
         }
         if (!topic.configs().isEmpty()) {
             lines.add("configs        "
@@ -174,7 +179,8 @@ record TopicDescriptionView(
         return config + (topic.effectiveConfigs().containsKey(config.getKey()) ? "" : " (without effect)");
     }
 
-    private String survives() {
+    /** Says which losses leave every partition with a majority. */
+    public String survives() {
         int lost = topic.replicationFactor() - acknowledgedOn;
         return lost == 0 ? "no node lost" : Units.plural(lost, "node") + " lost" + survivesRacks();
     }
@@ -200,23 +206,24 @@ record TopicDescriptionView(
 
     private boolean keepsByAge() {
         return topic.effectiveConfigs().getOrDefault("cleanup.policy", "").contains("delete")
-                && number("retention.ms") >= 0;
+                && number(topic, "retention.ms") >= 0;
     }
 
-    private String keeps() {
+    /** Says which records the cleanup policy and the retention keep. */
+    public static String keeps(Topic topic) {
         String policy = topic.effectiveConfigs().getOrDefault("cleanup.policy", "delete");
         String newest = policy.contains("compact") ? "the newest record of each key" : "";
         if (!policy.contains("delete")) {
             return newest.isEmpty() ? "for ever · no size limit" : newest;
         }
-        long time = number("retention.ms");
-        long bytes = number("retention.bytes");
+        long time = number(topic, "retention.ms");
+        long bytes = number(topic, "retention.bytes");
         String old = (time < 0 ? "for ever" : Units.duration(Duration.ofMillis(time)))
                 + (bytes < 0 ? " · no size limit" : " · " + Units.bytes(bytes) + " a partition");
         return newest.isEmpty() ? old : newest + " · " + old;
     }
 
-    private long number(String key) {
+    private static long number(Topic topic, String key) {
         try {
             return Long.parseLong(
                     topic.effectiveConfigs().getOrDefault(key, "-1").strip());

@@ -1,13 +1,10 @@
 package io.raftlog.tools.cli.topic;
 
-import io.raftlog.client.Consumer;
-import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
-import io.raftlog.tools.cli.command.ReadingRange;
 import io.raftlog.tools.cli.command.Topics;
 import io.raftlog.tools.cli.format.LogPosition;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -15,7 +12,6 @@ import io.raftlog.tools.cli.output.ExitCode;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -56,7 +52,7 @@ final class TopicTrim extends ChangingSubcommand {
     protected ExitCode run() throws Exception {
         LogPosition position = position();
         List<TopicPartition> partitions = partitions(Topics.find(this, topic));
-        TrimView plan = plan(partitions, position);
+        TrimView plan = TrimView.plan(client(), topic, partitions, position);
         if (!apply) {
             output().print(plan, it -> it.lines("plan (nothing changed yet)", applyWith()));
             return ExitCode.OK;
@@ -88,23 +84,6 @@ final class TopicTrim extends ChangingSubcommand {
                 .filter(each -> partition == null || partition == each)
                 .mapToObj(each -> new TopicPartition(topic, each))
                 .toList();
-    }
-
-    private TrimView plan(List<TopicPartition> partitions, LogPosition position) {
-        try (Consumer<byte[], byte[]> consumer =
-                client().consumer(Serdes.bytes(), Serdes.bytes()).build()) {
-            Map<TopicPartition, Long> first = consumer.beginningOffsets(partitions);
-            Map<TopicPartition, Long> end = consumer.endOffsets(partitions);
-            ReadingRange range = ReadingRange.resolve(consumer, partitions, position, null);
-            List<TrimView.Partition> planned = new ArrayList<>();
-            for (TopicPartition each : partitions) {
-                long now = first.getOrDefault(each, 0L);
-                // An offset beyond the end empties the partition.
-                long then = Math.max(now, Math.min(range.from(each), end.getOrDefault(each, 0L)));
-                planned.add(new TrimView.Partition(each.partition(), now, then, end.getOrDefault(each, 0L)));
-            }
-            return new TrimView(topic, false, planned);
-        }
     }
 
     private String applyWith() {

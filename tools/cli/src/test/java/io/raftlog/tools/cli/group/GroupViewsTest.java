@@ -127,7 +127,7 @@ class GroupViewsTest {
                         member(C, "bill-c", FOUR, Duration.ofSeconds(2), Duration.ofSeconds(38))),
                 lag(Optional.of(new InFlightRecord(FOUR, 7, Duration.ofSeconds(38)))));
 
-        assertThat(view.why())
+        assertThat(view.why().text())
                 .startsWith(
                         "bill-c has made no progress for 38.0 s; after 5m 0s its partitions go to other members. See");
     }
@@ -140,7 +140,7 @@ class GroupViewsTest {
                         member(C, "bill-c", FOUR, Duration.ofSeconds(2))),
                 lag(Optional.of(new InFlightRecord(FOUR, 1, Duration.ofMinutes(1)))));
 
-        assertThat(view.why())
+        assertThat(view.why().text())
                 .isEqualTo("bill-a has sent no heartbeat for 20.0 s; after 30.0 s its partitions go to others");
     }
 
@@ -154,7 +154,7 @@ class GroupViewsTest {
 
     @Test
     void aGroupWithoutMembersSaysSo() {
-        assertThat(GroupView.of(group(), lag(Optional.empty())).why()).isEqualTo("no member is running");
+        assertThat(GroupView.of(group(), lag(Optional.empty())).why().text()).isEqualTo("no member is running");
     }
 
     @Test
