@@ -1,6 +1,9 @@
 package io.raftlog.tools.console;
 
+import io.raftlog.tools.console.groups.GroupList;
 import io.raftlog.tools.console.overview.Overview;
+import io.raftlog.tools.console.topics.TopicList;
+import io.raftlog.tools.console.transactions.TransactionList;
 import io.raftlog.tools.console.users.UserPages;
 import io.raftlog.tools.console.web.Section;
 import java.util.ArrayList;
@@ -16,11 +19,12 @@ public final class Console {
         sections.add(Overview.section());
         // Raft
 
-        // Topics
+        sections.add(TopicList.section());
 
         // Records
 
-        // Groups, Transactions
+        sections.add(GroupList.section());
+        sections.add(TransactionList.section());
 
         // Nodes
 

@@ -35,6 +35,6 @@ public final class ShellWords {
         }
         String printed = new String(shell.getInputStream().readAllBytes(), UTF_8);
         assertThat(shell.waitFor()).as("%s printed %s", command, printed).isZero();
-        return List.of(printed.split("\0"));
+        return List.of(printed.substring(0, printed.length() - 1).split("\0", -1));
     }
 }

@@ -150,7 +150,7 @@ public final class TestConsole implements AutoCloseable {
         return unescape(html.replaceAll("<[^>]*>", " ").replaceAll("\\s+", " "));
     }
 
-    private static String unescape(String html) {
+    static String unescape(String html) {
         return html.replace("&lt;", "<")
                 .replace("&gt;", ">")
                 .replace("&#34;", "\"")

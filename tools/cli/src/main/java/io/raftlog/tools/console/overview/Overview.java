@@ -1,11 +1,11 @@
 package io.raftlog.tools.console.overview;
 
+import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.tools.cli.cluster.HealthView;
 import io.raftlog.tools.console.watch.ClusterSnapshot;
-import io.raftlog.tools.console.watch.Rates;
 import io.raftlog.tools.console.web.Chart;
 import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Request;
@@ -16,16 +16,18 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The view of {@code overview.jte}: whether the cluster is healthy, and what is going on in it.
  *
  * @param bytes the size of each topic on its leaders
+ * @param groups empty if the coordinator has not reported them
  */
-public record Overview(ClusterSnapshot cluster, HealthView health, Map<String, Long> bytes) {
-    private static final int MAX_ROWS = 6;
+public record Overview(
+        ClusterSnapshot cluster, HealthView health, Map<String, Long> bytes, Optional<List<GroupLagListing>> groups) {
+    public static final int MAX_ROWS = 6;
 
     public static Section section() {
         return Section.of("Overview", Route.get("/", Overview::show));
@@ -33,23 +35,18 @@ public record Overview(ClusterSnapshot cluster, HealthView health, Map<String, L
 
     private static Response show(Request request) throws Exception {
         ClusterSnapshot cluster = request.watch().snapshot();
-        Map<String, Long> bytes = cluster.nodes().stream()
-                .flatMap(node -> leaders(node.node().status().stream()))
-                .filter(replica -> replica.topicPartition().isPresent())
+        Map<String, Long> bytes = cluster.leaders().entrySet().stream()
                 .collect(Collectors.groupingBy(
-                        replica -> replica.topicPartition().orElseThrow().topic(),
-                        Collectors.summingLong(ReplicaStatus::sizeBytes)));
-        var view = new Overview(cluster, cluster.health(), bytes);
+                        leader -> leader.getKey().topic(),
+                        Collectors.summingLong(leader -> leader.getValue().sizeBytes())));
+        var view =
+                new Overview(cluster, cluster.health(), bytes, request.watch().groupLags());
         return Response.page("Overview", "overview.jte", view, Links.command("cluster", "health"))
                 .every(Duration.ofSeconds(1));
     }
 
-    private static Stream<ReplicaStatus> leaders(Stream<NodeStatus> nodes) {
-        return nodes.flatMap(status -> status.replicas().stream()).filter(ReplicaStatus::leader);
-    }
-
     public static long leads(NodeStatus node) {
-        return leaders(Stream.of(node)).count();
+        return node.replicas().stream().filter(ReplicaStatus::leader).count();
     }
 
     public long partitions() {
@@ -74,24 +71,11 @@ public record Overview(ClusterSnapshot cluster, HealthView health, Map<String, L
                 : Chart.abbreviate(points.get(points.size() - 1).value());
     }
 
-    /** The window grows with the history, so that the first seconds are not a speck. */
     public Chart chart() {
-        List<Rates.Sample> history = cluster.rates().history();
-        Duration span = history.isEmpty()
-                ? Duration.ZERO
-                : Duration.between(history.get(0).time(), cluster.time());
-        return new Chart(
-                "records/s",
-                history.stream()
-                        .map(sample -> new Chart.Point(sample.time(), sample.recordsPerSecond()))
-                        .toList(),
-                List.of(),
-                cluster.time(),
-                Stream.of(1, 2, 4)
-                        .map(Duration::ofMinutes)
-                        .filter(window -> window.compareTo(span) >= 0)
-                        .findFirst()
-                        .orElse(Rates.HISTORY));
+        List<Chart.Point> points = cluster.rates().history().stream()
+                .map(sample -> new Chart.Point(sample.time(), sample.recordsPerSecond()))
+                .toList();
+        return Chart.growing("records/s", points, List.of(), cluster.time());
     }
 
     public List<Topic> busiestTopics() {

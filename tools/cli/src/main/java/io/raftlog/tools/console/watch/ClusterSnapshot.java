@@ -3,12 +3,19 @@ package io.raftlog.tools.console.watch;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.PlacementDescription;
+import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.TopicPartition;
 import io.raftlog.tools.cli.cluster.HealthView;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * The last answers of a cluster's nodes.
@@ -57,6 +64,18 @@ public record ClusterSnapshot(
                         .flatMapToInt(status -> status.metadataLeader().stream().filter(id -> id == status.nodeId()))
                         .findFirst(),
                 members);
+    }
+
+    /** The leader replicas on the nodes that respond. Of two that claim a partition, the one with the higher term leads. */
+    public Map<TopicPartition, ReplicaStatus> leaders() {
+        return nodes.stream()
+                .flatMap(node -> node.node().status().stream())
+                .flatMap(status -> status.replicas().stream())
+                .filter(replica -> replica.leader() && replica.topicPartition().isPresent())
+                .collect(Collectors.toMap(
+                        replica -> replica.topicPartition().orElseThrow(),
+                        Function.identity(),
+                        BinaryOperator.maxBy(Comparator.comparingInt(ReplicaStatus::leaderEpoch))));
     }
 
     public HealthView health() {

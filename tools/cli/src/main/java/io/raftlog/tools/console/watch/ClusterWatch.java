@@ -3,6 +3,7 @@ package io.raftlog.tools.console.watch;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ClusterDescription;
+import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.Topic;
@@ -34,6 +35,10 @@ public final class ClusterWatch {
     private static final Duration STATUS_INTERVAL = Duration.ofMillis(400);
     private static final Duration METADATA_INTERVAL = Duration.ofSeconds(2);
     private static final Duration MEMBERS_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration LAG_INTERVAL = Duration.ofSeconds(4);
+
+    /** An older lag would mislead. */
+    private static final Duration MAX_LAG_AGE = Duration.ofSeconds(15);
 
     /** A node is silent once a call to it has taken this long. */
     private static final Duration MAX_WAIT = Duration.ofMillis(1_500);
@@ -48,6 +53,8 @@ public final class ClusterWatch {
     private final Poll<ClusterDescription> members;
     private final Poll<List<Topic>> topics;
     private final Poll<PlacementDescription> placement;
+    private final Poll<List<GroupLagListing>> groupLags;
+    private final Series series = new Series();
     private final Map<NodeAddress, Poll<NodeStatus>> statuses = new ConcurrentHashMap<>();
     private final AtomicReference<Rates> rates = new AtomicReference<>(Rates.NONE);
 
@@ -57,6 +64,7 @@ public final class ClusterWatch {
         Admin admin = client.admin();
         this.members = new Poll<>(admin::describeCluster, MEMBERS_INTERVAL, clock);
         this.topics = new Poll<>(admin::listTopics, METADATA_INTERVAL, clock);
+        this.groupLags = new Poll<>(admin::listGroupLags, LAG_INTERVAL, clock);
         this.placement = new Poll<>(() -> admin.placement().describe(), METADATA_INTERVAL, clock);
     }
 
@@ -94,6 +102,22 @@ public final class ClusterWatch {
             refresh(cluster);
             return recent ? Optional.of(read(cluster)) : Optional.empty();
         });
+    }
+
+    /**
+     * Returns the lag of all groups, a few seconds old; empty if the coordinator has not reported it lately. It waits for
+     * at most 1.5 s, so that a page about something else does not depend on the coordinator.
+     */
+    public Optional<List<GroupLagListing>> groupLags() throws InterruptedException {
+        CompletableFuture<?> call = groupLags.refresh();
+        Poll.Answer<?> last = groupLags.last();
+        await(call, (last.value().isPresent() || last.failure() != null ? SHORT_WAIT : MAX_WAIT).minus(last.waiting()));
+        Poll.Answer<List<GroupLagListing>> answer = groupLags.last();
+        return answer.value().filter(lags -> answer.age().compareTo(MAX_LAG_AGE) < 0);
+    }
+
+    public Series series() {
+        return series;
     }
 
     private List<Poll<?>> refresh(ClusterDescription cluster) {

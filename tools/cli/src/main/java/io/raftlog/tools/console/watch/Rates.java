@@ -74,6 +74,11 @@ public final class Rates {
         return new Rates(now, next, rates, List.copyOf(samples));
     }
 
+    /** Whether the last interval has rates. */
+    public boolean isKnown() {
+        return !byTopic.isEmpty();
+    }
+
     /** The records per second of a topic in the last interval; 0 until there is one. */
     public double of(String topic) {
         return byTopic.getOrDefault(topic, 0.0);

@@ -1,5 +1,7 @@
 package io.raftlog.tools.console.web;
 
+import io.raftlog.tools.console.watch.Rates;
+import io.raftlog.tools.console.watch.Series;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.time.Duration;
@@ -8,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A line over time, which {@code parts/chart.jte} draws. Positions are percentages of the plot, so that the chart fills
@@ -37,6 +40,28 @@ public record Chart(String unit, List<Point> points, List<Mark> marks, Instant n
         Instant start = now.minus(window);
         points = points.stream().filter(point -> !point.time().isBefore(start)).toList();
         marks = marks.stream().filter(mark -> !mark.time().isBefore(start)).toList();
+    }
+
+    /** Returns a chart whose window grows with its points, so that the first seconds are not a speck. */
+    public static Chart growing(String unit, List<Point> points, List<Mark> marks, Instant now) {
+        Duration span = points.isEmpty()
+                ? Duration.ZERO
+                : Duration.between(points.get(0).time(), now);
+        Duration window = Stream.of(1, 2, 4)
+                .map(Duration::ofMinutes)
+                .filter(minutes -> minutes.compareTo(span) >= 0)
+                .findFirst()
+                .orElse(Rates.HISTORY);
+        return new Chart(unit, points, marks, now, window);
+    }
+
+    /** Adds the current value to those that the user has seen on the request's page, and returns their chart. */
+    public static Chart ofPage(Request request, String unit, double value, List<Mark> marks) {
+        Instant now = Instant.now();
+        List<Point> points = request.watch().series().add(request.rawPath(), new Series.Sample(now, value)).stream()
+                .map(sample -> new Point(sample.time(), sample.value()))
+                .toList();
+        return growing(unit, points, marks, now);
     }
 
     /** The upper end of the value axis. Its ticks are multiples of 1, 2 or 5 times a power of ten. */

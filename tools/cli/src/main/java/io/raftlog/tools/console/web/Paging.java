@@ -1,7 +1,6 @@
 package io.raftlog.tools.console.web;
 
 import java.util.List;
-import java.util.Map;
 
 /**
  * The rows of a list that the parameter {@code page} selects, which counts from 1. {@code parts/paging.jte} shows the
@@ -16,12 +15,7 @@ public record Paging<T>(List<T> rows, int first, int total, String link) {
     public static <T> Paging<T> of(Request request, List<T> all) {
         long last = Math.max(0, all.size() - 1) / PAGE_SIZE;
         int first = (int) Math.min(last, Math.max(1, request.number("page").orElse(1)) - 1) * PAGE_SIZE;
-        String link = request.rawPath();
-        for (Map.Entry<String, List<String>> parameter : request.parameters().entrySet()) {
-            for (String value : parameter.getKey().equals("page") ? List.<String>of() : parameter.getValue()) {
-                link = Links.with(link, parameter.getKey(), value);
-            }
-        }
+        String link = request.linkWithout("page");
         return new Paging<>(all.subList(first, Math.min(all.size(), first + PAGE_SIZE)), first, all.size(), link);
     }
 

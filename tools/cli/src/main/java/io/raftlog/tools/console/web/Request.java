@@ -82,6 +82,18 @@ public final class Request {
         return parameters;
     }
 
+    /** The link to this request's page without some of its parameters. */
+    String linkWithout(String... names) {
+        String link = rawPath;
+        for (Map.Entry<String, List<String>> parameter : parameters.entrySet()) {
+            for (String value :
+                    List.of(names).contains(parameter.getKey()) ? List.<String>of() : parameter.getValue()) {
+                link = Links.with(link, parameter.getKey(), value);
+            }
+        }
+        return link;
+    }
+
     public List<String> params(String name) {
         return parameters.getOrDefault(name, List.of());
     }

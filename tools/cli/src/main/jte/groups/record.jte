@@ -1,0 +1,3 @@
+@param String link
+@param String text
+@if(link.isEmpty())${text}@else<a href="${link}">${text}</a>@endif
