@@ -6,6 +6,7 @@ import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.PlacementDescription;
+import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.NodeAddress;
@@ -71,7 +72,7 @@ public final class ClusterWatch {
     /**
      * Returns the nodes' answers. Once the members are known, it waits for at most 1.5 s, and never for a silent node.
      *
-     * @throws CompletionException if the members have never been known; the cause says why
+     * @throws CompletionException if the members have never been known, or the login has ended; the cause says why
      */
     public ClusterSnapshot snapshot() throws InterruptedException {
         if (members.last().value().isEmpty()) {
@@ -88,6 +89,10 @@ public final class ClusterWatch {
             if (!last.waiting().isZero()) {
                 await(poll.refresh(), (recent || last.failure() != null ? SHORT_WAIT : MAX_WAIT).minus(last.waiting()));
             }
+        }
+        Poll.Answer<?> listing = topics.last();
+        if (listing.failedWith(ErrorCode.UNAUTHENTICATED) || listing.failedWith(ErrorCode.AUTHENTICATION_FAILED)) {
+            throw new CompletionException(listing.failure());
         }
         return read(cluster);
     }
@@ -148,8 +153,10 @@ public final class ClusterWatch {
     private ClusterSnapshot read(ClusterDescription cluster) {
         List<ClusterSnapshot.Reading> nodes =
                 cluster.nodes().stream().map(this::reading).toList();
-        List<NodeStatus> answers =
-                nodes.stream().flatMap(node -> node.node().status().stream()).toList();
+        List<ReplicaStatus> answers = nodes.stream()
+                .flatMap(node -> node.node().status().stream())
+                .flatMap(status -> status.replicas().stream())
+                .toList();
         return new ClusterSnapshot(
                 clock.instant(),
                 cluster.clusterId(),
@@ -157,9 +164,7 @@ public final class ClusterWatch {
                 topics.last().value().orElse(List.of()),
                 placement.last().value(),
                 rates.updateAndGet(before -> before.after(clock.instant(), answers)),
-                statuses.values().stream()
-                        .anyMatch(poll -> poll.last().failure() instanceof RaftlogException refused
-                                && refused.code() == ErrorCode.NOT_AUTHORIZED));
+                statuses.values().stream().anyMatch(poll -> poll.last().failedWith(ErrorCode.NOT_AUTHORIZED)));
     }
 
     private ClusterSnapshot.Reading reading(ClusterDescription.Node member) {

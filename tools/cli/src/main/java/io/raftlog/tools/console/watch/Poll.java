@@ -1,6 +1,8 @@
 package io.raftlog.tools.console.watch;
 
+import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.Futures;
+import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -22,7 +24,14 @@ final class Poll<T> {
      * @param waiting how long the call in flight has taken so far; zero if there is none
      */
     record Answer<T>(
-            Optional<T> value, Duration age, @Nullable Throwable failure, Duration waiting) {}
+            Optional<T> value, Duration age, @Nullable Throwable failure, Duration waiting) {
+        boolean failedWith(ErrorCode code) {
+            return failure instanceof RaftlogException refused && refused.code() == code;
+        }
+    }
+
+    /** Each denied call is a line in the audit log. */
+    private static final Duration DENIED_INTERVAL = Duration.ofMinutes(1);
 
     private final Supplier<CompletableFuture<T>> call;
     private final Duration interval;
@@ -43,8 +52,9 @@ final class Poll<T> {
 
     /** Starts a call if one is due. The future completes when no call is in flight, and never fails. */
     synchronized CompletableFuture<?> refresh() {
+        Duration pause = last().failedWith(ErrorCode.NOT_AUTHORIZED) ? DENIED_INTERVAL : interval;
         if (inFlight.isDone()
-                && Duration.between(started, clock.instant()).abs().compareTo(interval) >= 0) {
+                && Duration.between(started, clock.instant()).abs().compareTo(pause) >= 0) {
             started = clock.instant();
             inFlight = call.get().handle(this::record);
         }

@@ -1,6 +1,5 @@
 package io.raftlog.tools.console.watch;
 
-import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
@@ -41,29 +40,27 @@ public final class Rates {
     }
 
     /** Returns the rates after these answers. A partition counts from its second sample on. */
-    Rates after(Instant now, List<NodeStatus> nodes) {
+    Rates after(Instant now, List<ReplicaStatus> replicas) {
         Duration interval = Duration.between(time, now);
         if (interval.abs().compareTo(MIN_INTERVAL) < 0) {
             return this;
         }
         Map<PartitionId, Long> next = new HashMap<>();
         Map<PartitionId, String> topics = new HashMap<>();
-        for (NodeStatus node : nodes) {
-            for (ReplicaStatus replica : node.replicas()) {
-                // A follower may report less than a leader that is silent now has reported before.
-                long end = Math.max(replica.highWatermark(), ends.getOrDefault(replica.partition(), 0L));
-                // A replica that has just started reports too little, and its catching up would look like a burst.
-                if (replica.leader() || ends.containsKey(replica.partition())) {
-                    next.merge(replica.partition(), end, Math::max);
-                }
-                replica.topicPartition().ifPresent(name -> topics.put(replica.partition(), name.topic()));
+        for (ReplicaStatus replica : replicas) {
+            // A follower may report less than a leader that is silent now has reported before.
+            long end = Math.max(replica.highWatermark(), ends.getOrDefault(replica.partition(), 0L));
+            // A replica that has just started reports too little, and its catching up would look like a burst.
+            if (replica.leader() || ends.containsKey(replica.partition())) {
+                next.merge(replica.partition(), end, Math::max);
             }
+            replica.topicPartition().ifPresent(name -> topics.put(replica.partition(), name.topic()));
         }
         List<Sample> samples = new ArrayList<>(history);
         samples.removeIf(sample ->
                 sample.time().isBefore(now.minus(HISTORY)) || sample.time().isAfter(now));
         Map<String, Double> rates = new HashMap<>();
-        if (!interval.isNegative() && interval.compareTo(MAX_INTERVAL) <= 0 && !nodes.isEmpty()) {
+        if (!interval.isNegative() && interval.compareTo(MAX_INTERVAL) <= 0) {
             next.forEach((partition, end) -> rates.merge(
                     topics.getOrDefault(partition, ""),
                     (end - ends.getOrDefault(partition, end)) * 1000.0 / interval.toMillis(),

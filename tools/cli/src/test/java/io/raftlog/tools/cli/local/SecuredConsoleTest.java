@@ -124,6 +124,8 @@ class SecuredConsoleTest {
     @Test
     void aDeletedUserIsLoggedOut() throws Exception {
         String cookie = cookieOf("eve");
+        SecuredNodes.eventually()
+                .untilAsserted(() -> assertThat(page("/", cookie)).contains("topic-of-eve"));
 
         admin.admin().security().deleteUser("eve", ChangeMode.APPLY).get();
 
