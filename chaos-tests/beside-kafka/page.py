@@ -229,8 +229,8 @@ def chart(section, table, pairs):
 
 def summary(results):
     """Draws the README's chart: the medians of a few rows, with Kafka's client on every system."""
-    systems = {"raftlog": "raftlog (always fsync)", **KAFKAS}
-    left, panel, longest, top, line = 156, 190, 132, 56, 24
+    systems = {"raftlog": "raftlog, with fsync", **KAFKAS}
+    left, panel, longest, top, line = 156, 200, 136, 56, 24
     width, height = left + panel * len(SUMMARY) + 4, top + line * len(systems) + 30
     shapes = [f'<rect class="card" x="0.5" y="0.5" width="{width - 1}" height="{height - 1}" rx="6"/>']
     shapes += [f'<text x="16" y="{top + line * index + 13}">{name}</text>' for index, name in enumerate(systems.values())]
