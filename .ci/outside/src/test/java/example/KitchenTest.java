@@ -9,7 +9,7 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.kafka.core.KafkaTemplate;
 
-// README begins
+// page begins
 @RaftlogCluster(reset = false) // keeps topics and groups, and sets raftlog.kafka.servers before Spring starts
 @SpringBootTest(properties = "spring.kafka.bootstrap-servers=${raftlog.kafka.servers}")
 class KitchenTest {
@@ -29,4 +29,4 @@ class KitchenTest {
         assertThat(kitchen.nextOrder()).isEqualTo("1 scone");
     }
 }
-// README ends
+// page ends

@@ -65,6 +65,28 @@ class PageRules {
     }
 
     @Test
+    void theReadmeHasAtMost150Lines() throws IOException {
+        assertThat(Repository.read("README.md").lines().count()).isLessThanOrEqualTo(150);
+    }
+
+    /** The index of a folder is its README. It links the folder's pages, and the indexes of the folders in it. */
+    @Test
+    void everyPageIsInAnIndex() throws IOException {
+        Path docs = Repository.ROOT.resolve("docs");
+        List<Path> missing = new ArrayList<>();
+        for (Path page : Repository.files(docs + "/", ".md")) {
+            Path index = page.resolveSibling(page.endsWith("README.md") ? "../README.md" : "README.md")
+                    .normalize();
+            if (matches(LINK, index).stream()
+                    .noneMatch(link -> index.resolveSibling(link.group(1)).equals(page))) {
+                missing.add(page);
+            }
+        }
+
+        assertThat(missing).isEmpty();
+    }
+
+    @Test
     void thePageOnKafkaNamesTheVersionsThatTheTestsRun() throws IOException {
         String poms =
                 Repository.read("chaos-tests/programs/pom.xml") + Repository.read("chaos-tests/programs/flink/pom.xml");

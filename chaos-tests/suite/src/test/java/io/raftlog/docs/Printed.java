@@ -18,6 +18,8 @@ final class Printed {
                 .replaceAll("\\d{4}-\\d\\d-\\d\\dT[\\d:]+Z", "DATE")
                 .replaceAll("local-\\p{XDigit}{8}", "CLUSTER")
                 .replaceAll("(?m)^password: \\S{24}", "password: GENERATED")
+                // The README produces the sources, whose number of lines changes.
+                .replaceAll("produced \\d{3},\\d{3} records", "produced OVER 100,000 records")
                 .replaceAll(DURATION, "TIME")
                 .replaceAll("\\b\\d+(\\.\\d+)? [KM]?B\\b", "SIZE")
                 // The order of the nodes and the metadata leader are random.

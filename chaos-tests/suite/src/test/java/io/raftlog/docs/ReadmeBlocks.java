@@ -3,24 +3,20 @@ package io.raftlog.docs;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Finds the README's fenced code blocks by their content. */
+/** Finds the fenced code blocks of the README and of other pages. */
 final class ReadmeBlocks {
-    private static final Pattern BLOCK =
-            Pattern.compile("^```(?:java|text)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
-
-    /** A command line from the README, and the output shown for it. */
+    /** A command line from a page, and the output shown for it. */
     record Typed(String command, String printed) {}
 
     private ReadmeBlocks() {}
 
-    /** All blocks of Java code. */
-    static List<String> java() throws IOException {
-        return BLOCK.matcher(Repository.read("README.md"))
+    /** The page's blocks in a language, in their order. */
+    static List<String> in(String page, String language) throws IOException {
+        return Pattern.compile("(?ms)^```" + language + "\n(.*?)^```$")
+                .matcher(Repository.read(page))
                 .results()
-                .filter(block -> block.group().startsWith("```java"))
                 .map(block -> block.group(1))
                 .toList();
     }
@@ -30,25 +26,28 @@ final class ReadmeBlocks {
     }
 
     static String verification() throws IOException {
-        return blockWith("README.md", "checking the history");
+        return blockWith("docs/guarantees.md", "checking the history");
     }
 
-    /** The commands of a page's first shell session. */
+    /** The commands of all blocks that begin with a prompt. Together they are one shell session. */
     static List<Typed> shell(String page) throws IOException {
         List<Typed> session = new ArrayList<>();
-        for (String part : blockWith(page, "$ ./raftlog ").split("(?m)^\\$ ")) {
-            if (!part.isEmpty()) {
-                int end = part.indexOf('\n');
-                session.add(new Typed(part.substring(0, end), part.substring(end + 1)));
+        for (String block : in(page, "text")) {
+            if (block.startsWith("$ ")) {
+                for (String part : block.substring(2).split("(?m)^\\$ ", -1)) {
+                    int end = part.indexOf('\n');
+                    session.add(new Typed(part.substring(0, end), part.substring(end + 1)));
+                }
             }
+        }
+        if (session.isEmpty()) {
+            throw new AssertionError(page + " has no shell session");
         }
         return session;
     }
 
     private static String blockWith(String page, String text) throws IOException {
-        return BLOCK.matcher(Repository.read(page))
-                .results()
-                .map((MatchResult block) -> block.group(1))
+        return in(page, "text").stream()
                 .filter(block -> block.contains(text))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError(page + " has no block with " + text));

@@ -6,17 +6,16 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the README's examples and compares their output with what the README shows. */
+/** Runs the commands of the README and of the pages that continue it, and compares their output with what is shown. */
 class ReadmeTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
@@ -32,57 +31,25 @@ class ReadmeTest {
                 .containsExactly("    ./raftlog demo", "    mvn verify");
     }
 
-    /** Checks that the README matches the example sources. OrdersTest is run by its own module. */
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "chaos-tests/suite/src/test/java/io/raftlog/docs/ReadmeExample.java",
-                "chaos-tests/suite/src/test/java/io/raftlog/docs/KafkaReadmeExample.java",
-                "client-sdk/junit/src/test/java/io/raftlog/junit/OrdersTest.java"
-            })
-    void theJavaExamplesMatchTheirSources(String file) throws IOException {
-        String imports = Repository.read(file)
-                .lines()
-                .filter(line -> line.startsWith("import "))
-                .collect(Collectors.joining("\n"));
-
-        assertThat(ReadmeBlocks.java()).containsAnyOf(markedRegion(file), imports + "\n\n" + markedRegion(file));
-    }
-
-    /** This test does not run the example; {@code .ci/outside/run} does. */
+    /** The tests of {@code chaos-tests/kafka} run the examples of that page. */
     @Test
-    void theSpringExampleMatchesItsSource() throws IOException {
-        assertThat(Repository.read("docs/installing.md"))
-                .contains(markedRegion(".ci/outside/src/test/java/example/KitchenTest.java"));
-    }
-
-    private static String markedRegion(String file) throws IOException {
-        Matcher region =
-                Pattern.compile("(?s)// README begins\n(.*?) *// README ends").matcher(Repository.read(file));
-        assertThat(region.find()).isTrue();
-        return region.group(1).stripTrailing().stripIndent() + "\n";
-    }
-
-    @Test
-    void theJavaExamplesRun() throws Exception {
-        LocalCluster cluster = LocalCluster.create(
-                folder.resolve("cluster"),
-                LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(22_401));
-        try {
-            cluster.start();
-
-            assertThat(ReadmeExample.payments(cluster.bootstrapServers())).containsExactly("ann paid 12.50");
-            assertThat(KafkaReadmeExample.kafkaClient(cluster.kafkaServers())).isEqualTo("ann saw /home");
-        } finally {
-            cluster.destroy();
-        }
+    void thePythonExampleIsThatOfThePageOnKafka() throws IOException {
+        assertThat(ReadmeBlocks.in("README.md", "python"))
+                .isNotEmpty()
+                .isEqualTo(ReadmeBlocks.in("docs/kafka.md", "python"));
     }
 
     @Slow("runs commands on a local cluster")
     @ParameterizedTest
-    @ValueSource(strings = {"README.md", "docs/security.md"})
+    @ValueSource(strings = {"README.md", "docs/tour.md", "docs/security.md"})
     void theCommandsPrintTheDocumentedOutput(String page) throws Exception {
         Shell shell = new Shell(folder);
+        // The README produces the lines of these modules' sources.
+        for (String module : List.of("partition-manager", "raft-log", "tools")) {
+            Files.createSymbolicLink(
+                    Files.createDirectory(folder.resolve(module)).resolve("src"),
+                    Repository.ROOT.resolve(module).resolve("src"));
+        }
         try {
             for (ReadmeBlocks.Typed typed : ReadmeBlocks.shell(page)) {
                 // Avoid the default ports, on which the developer may be running a local cluster.

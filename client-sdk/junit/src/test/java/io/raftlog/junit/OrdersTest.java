@@ -9,8 +9,8 @@ import io.raftlog.client.admin.NewTopic;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The example test of the README. The text between the two markers must match the README exactly. */
-// README begins
+/** The example test of docs/sdk.md. The text between the two markers must match that page exactly. */
+// page begins
 @RaftlogCluster(nodes = 3) // real processes, started once and shared between test classes
 class OrdersTest {
     @Test
@@ -31,4 +31,4 @@ class OrdersTest {
         }
     }
 }
-// README ends
+// page ends

@@ -9,11 +9,11 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** The README's example for Kafka's Java client. The code between the two markers must match the README exactly. */
-final class KafkaReadmeExample {
-    private KafkaReadmeExample() {}
+/** The example for Kafka's Java client in docs/tour.md. The code between the markers must match that page exactly. */
+final class KafkaClientExample {
+    private KafkaClientExample() {}
 
-    // README begins
+    // page begins
     static String kafkaClient(String cluster) throws Exception { // e.g. "127.0.0.1:9092"
         var settings = Map.<String, Object>of(
                 "bootstrap.servers", cluster, "group.id", "audit", "auto.offset.reset", "earliest");
@@ -29,5 +29,5 @@ final class KafkaReadmeExample {
             }
         }
     }
-    // README ends
+    // page ends
 }

@@ -6,11 +6,11 @@ import io.raftlog.client.admin.NewTopic;
 import java.time.Duration;
 import java.util.List;
 
-/** The README's example for the SDK. The code between the two markers must match the README exactly. */
-final class ReadmeExample {
-    private ReadmeExample() {}
+/** The first example of docs/sdk.md. The imports and the code between the markers must match that page exactly. */
+final class FirstExample {
+    private FirstExample() {}
 
-    // README begins
+    // page begins
     static List<String> payments(String cluster) throws Exception { // e.g. "127.0.0.1:9401,127.0.0.1:9402"
         var text = Serdes.string();
         try (var client = RaftlogClient.connect(cluster)) {
@@ -32,5 +32,5 @@ final class ReadmeExample {
             }
         }
     }
-    // README ends
+    // page ends
 }
