@@ -90,7 +90,7 @@ SECTIONS = [
 
 # The panels of the README's chart: a title, a unit, a row and a field. The last one shows a weakness of raftlog.
 SUMMARY = [
-    ("Writing, 8 partitions", "MB/s, more is better", "8-partitions", "mb_s"),
+    ("Writing with random keys", "MB/s, more is better; 64 partitions", "keys", "mb_s"),
     ("Median latency, 1,000/s", "ms, less is better", "1000-a-second", "p50_ms"),
     ("Outage, one node killed", "s, less is better; 1,000 partitions", "failover", "seconds"),
     ("Outage, all nodes killed", "s, less is better; 1,000 partitions", "restart", "seconds"),
