@@ -60,7 +60,6 @@ enum Surface {
                         "io.raftlog.broker.cluster.recovery.RecoveryCoordinator",
                         "io.raftlog.broker.group.**",
                         "io.raftlog.broker.listener." + label() + ".*",
-                        "io.raftlog.broker.runtime.Patterns",
                         "io.raftlog.broker.transaction.*",
                         "io.raftlog.metadata.**",
                         "io.raftlog.partition.*",

@@ -5,7 +5,7 @@ import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.JOI
 import static org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest.LEAVE_GROUP_STATIC_MEMBER_EPOCH;
 
 import com.google.re2j.PatternSyntaxException;
-import io.raftlog.broker.runtime.Patterns;
+import io.raftlog.metadata.Patterns;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;

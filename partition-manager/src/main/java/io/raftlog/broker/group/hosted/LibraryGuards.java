@@ -1,8 +1,8 @@
 package io.raftlog.broker.group.hosted;
 
 import com.google.re2j.PatternSyntaxException;
-import io.raftlog.broker.runtime.Patterns;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.Patterns;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import java.nio.ByteBuffer;

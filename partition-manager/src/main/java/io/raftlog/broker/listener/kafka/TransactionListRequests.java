@@ -6,7 +6,7 @@ import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.TransactionHandler;
-import io.raftlog.broker.runtime.Patterns;
+import io.raftlog.metadata.Patterns;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;

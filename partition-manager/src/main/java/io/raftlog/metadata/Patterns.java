@@ -1,4 +1,4 @@
-package io.raftlog.broker.runtime;
+package io.raftlog.metadata;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;

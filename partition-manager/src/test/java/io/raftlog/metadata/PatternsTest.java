@@ -1,4 +1,4 @@
-package io.raftlog.broker.runtime;
+package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
