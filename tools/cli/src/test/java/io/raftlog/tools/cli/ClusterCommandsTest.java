@@ -174,11 +174,31 @@ class ClusterCommandsTest {
         assertThat(careless.stderr()).contains("line 1 is a record as consume -o jsonl prints it");
     }
 
-    private static String consumed(String topic) {
-        TestStdio reading = TestStdio.create(folder, Map.of(), "");
-        assertThat(reading.run(onCluster("consume", topic, "-e", "-o", "jsonl")))
-                .as(reading.stderr())
+    @Test
+    void consumeCountsOnlyMatchesAndAGroupCommitsWhatItFiltersOut() {
+        create("numbers", 1);
+        assertThat(TestStdio.create(folder, Map.of(), "1\n20\n3\n40\n5\n").run(onCluster("produce", "numbers")))
                 .isZero();
+
+        assertThat(printed("consume", "numbers", "-n", "2", "--where", "value>9"))
+                .isEqualTo("20\n40\n");
+        assertThat(printed("consume", "numbers", "-e", "--where", "-value>9", "--where=-3"))
+                .isEqualTo("1\n5\n");
+        assertThat(printed("consume", "numbers", "-e", "-g", "picky", "--where", "20"))
+                .isEqualTo("20\n");
+        assertThat(printed("consume", "numbers", "-e", "-g", "picky")).isEmpty();
+        assertThat(run.run(onCluster("consume", "numbers", "--where", "total>9")))
+                .isEqualTo(2);
+        assertThat(run.stderr()).contains("/total");
+    }
+
+    private static String consumed(String topic) {
+        return printed("consume", topic, "-e", "-o", "jsonl");
+    }
+
+    private static String printed(String... arguments) {
+        TestStdio reading = TestStdio.create(folder, Map.of(), "");
+        assertThat(reading.run(onCluster(arguments))).as(reading.stderr()).isZero();
         return reading.stdout();
     }
 

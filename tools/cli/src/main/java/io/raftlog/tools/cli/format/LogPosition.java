@@ -45,7 +45,9 @@ public sealed interface LogPosition {
         }
         try {
             if (text.startsWith("@")) {
-                return new Time(time(text.substring(1), now));
+                // A timestamp is a long of milliseconds, so a time beyond that range is refused here.
+                return new Time(
+                        Instant.ofEpochMilli(time(text.substring(1), now).toEpochMilli()));
             }
             long number = Long.parseLong(text);
             return text.startsWith("-") ? new BeforeEnd(Math.negateExact(number)) : new Offset(number);

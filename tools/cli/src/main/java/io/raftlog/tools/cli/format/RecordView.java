@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.format;
 
+import io.raftlog.client.ConsumerRecord;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,20 @@ public record RecordView(
         byte @Nullable [] key,
         byte @Nullable [] value,
         List<HeaderView> headers) {
+
+    public static RecordView of(ConsumerRecord<?, ?> record) {
+        return new RecordView(
+                record.topic(),
+                record.partition(),
+                record.offset(),
+                record.leaderEpoch(),
+                record.timestamp(),
+                record.keyBytes(),
+                record.valueBytes(),
+                record.headers().stream()
+                        .map(header -> new HeaderView(header.key(), header.value()))
+                        .toList());
+    }
 
     @SuppressWarnings("ArrayRecordComponent") // Instances are short-lived and never compared.
     public record HeaderView(String key, byte @Nullable [] value) {}

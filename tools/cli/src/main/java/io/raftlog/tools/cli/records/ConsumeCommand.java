@@ -15,14 +15,21 @@ import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.command.Topics;
 import io.raftlog.tools.cli.format.LogPosition;
 import io.raftlog.tools.cli.format.RecordFormat;
+import io.raftlog.tools.cli.format.RecordView;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.search.RecordFilter;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Stack;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IParameterConsumer;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
 @Command(
@@ -39,7 +46,14 @@ import picocli.CommandLine.Parameters;
             "",
             "-o json, like jsonl, prints an object for each record: topic, partition, offset, leaderEpoch, timestamp,",
             "key, keyEncoding, value, valueEncoding (utf8, or base64 if the bytes are not UTF-8), headers. -o yaml prints",
-            "a document for each."
+            "a document for each.",
+            "",
+            "Filters (--where) are terms with spaces between them. A record must match all terms:",
+            "  timeout            in the key, the value or a header, ignoring case; \"timed out\" with spaces",
+            "  key=ann            also value=, header.NAME= and /JSON/POINTER= into the value",
+            "  /order/total>100   also >=, <, <= and !=; numbers are compared exactly",
+            "  /user/name~^a.*n$  a regular expression (RE2)",
+            "  -key=test          the term must not match"
         })
 public final class ConsumeCommand extends Subcommand {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
@@ -99,11 +113,29 @@ public final class ConsumeCommand extends Subcommand {
     String format;
 
     @Option(
+            names = "--where",
+            paramLabel = "FILTER",
+            parameterConsumer = FilterTerms.class,
+            description = "Print only the records that match; -n counts those. With -g, the others are committed too.")
+    String where = "";
+
+    @Option(
             names = "--rack",
             paramLabel = "RACK",
             description = "Read from the replicas in this rack, even if they are followers. Default: from the leaders.")
     @Nullable
     String rack;
+
+    /** Adds the next argument to the filter. Picocli itself would take a term such as -value=x for the option -v. */
+    static final class FilterTerms implements IParameterConsumer {
+        @Override
+        public void consumeParameters(Stack<String> arguments, ArgSpec option, CommandSpec command) {
+            if (arguments.isEmpty()) {
+                throw new ParameterException(command.commandLine(), "--where needs a filter");
+            }
+            option.setValue(option.<String>getValue() + " " + arguments.pop());
+        }
+    }
 
     @Override
     protected List<Permission> permissions() {
@@ -114,8 +146,9 @@ public final class ConsumeCommand extends Subcommand {
     @Override
     protected ExitCode run() throws Exception {
         RecordPrinter printer = printer();
+        RecordFilter filter = RecordFilter.parse(where);
         if (group != null) {
-            return runInGroup(group, printer);
+            return runInGroup(group, filter, printer);
         }
         try (Consumer<byte[], byte[]> consumer = consumer().build()) {
             List<TopicPartition> selected = selected(Topics.find(this, topic));
@@ -123,7 +156,7 @@ public final class ConsumeCommand extends Subcommand {
                     ReadingRange.resolve(consumer, selected, fromBeginning ? new LogPosition.Start() : from, end());
             consumer.assign(selected);
             selected.forEach(partition -> consumer.seek(partition, range.from(partition)));
-            read(consumer, range, printer);
+            read(consumer, range, filter, printer);
         } catch (OffsetOutOfRangeException e) {
             throw CommandFailure.of(
                     e.code(),
@@ -148,7 +181,7 @@ public final class ConsumeCommand extends Subcommand {
         return client().consumer(Serdes.bytes(), Serdes.bytes()).rack(rack);
     }
 
-    private ExitCode runInGroup(String groupId, RecordPrinter printer) throws Exception {
+    private ExitCode runInGroup(String groupId, RecordFilter filter, RecordPrinter printer) throws Exception {
         if (groupId.isEmpty()) {
             throw CommandFailure.usage("-g is empty", "name a group, or leave -g out to read without one");
         }
@@ -159,7 +192,8 @@ public final class ConsumeCommand extends Subcommand {
         }
         try {
             Topic found = Topics.find(this, topic);
-            new GroupConsumeLoop(groupId, found, fromBeginning ? new LogPosition.Start() : from, exitAtEnd, count)
+            new GroupConsumeLoop(
+                            groupId, found, fromBeginning ? new LogPosition.Start() : from, exitAtEnd, count, filter)
                     .run(client(), consumer(), stdio().out(), printer);
         } catch (OffsetOutOfRangeException e) {
             throw CommandFailure.of(
@@ -171,12 +205,16 @@ public final class ConsumeCommand extends Subcommand {
         return ExitCode.OK;
     }
 
-    private void read(Consumer<byte[], byte[]> consumer, ReadingRange range, RecordPrinter printer) throws IOException {
+    private void read(Consumer<byte[], byte[]> consumer, ReadingRange range, RecordFilter filter, RecordPrinter printer)
+            throws IOException {
         long printed = 0;
         while (printed < count && !range.isDone(consumer)) {
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
-                if (printed < count && range.contains(record.topicPartition(), record.offset())) {
-                    printer.print(record, stdio().out());
+                RecordView view = RecordView.of(record);
+                if (printed < count
+                        && range.contains(record.topicPartition(), record.offset())
+                        && filter.matches(view)) {
+                    printer.print(view, stdio().out());
                     printed++;
                 }
             }

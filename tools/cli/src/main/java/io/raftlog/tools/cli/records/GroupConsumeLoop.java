@@ -12,8 +12,10 @@ import io.raftlog.client.admin.Topic;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.format.LogPosition;
+import io.raftlog.tools.cli.format.RecordView;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.Stdout;
+import io.raftlog.tools.search.RecordFilter;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -24,12 +26,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Consumes a topic as a group member and prints its records. Offsets are committed after their records have been
- * printed.
+ * printed or filtered out.
  *
  * @param exitAtEnd whether to exit once all assigned partitions are read to their end, or once it is clear that this
  *     member gets no partition
  */
-record GroupConsumeLoop(String group, Topic topic, LogPosition from, boolean exitAtEnd, long count) {
+record GroupConsumeLoop(
+        String group, Topic topic, LogPosition from, boolean exitAtEnd, long count, RecordFilter filter) {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(10);
 
@@ -98,9 +101,12 @@ record GroupConsumeLoop(String group, Topic topic, LogPosition from, boolean exi
             Map<TopicPartition, Long> offsets = new HashMap<>();
             for (ConsumerRecord<byte[], byte[]> record : records) {
                 if (printed < count) {
-                    printer.print(record, out);
+                    RecordView view = RecordView.of(record);
+                    if (filter.matches(view)) {
+                        printer.print(view, out);
+                        printed++;
+                    }
                     offsets.put(record.topicPartition(), record.offset() + 1);
-                    printed++;
                 }
             }
             // Flush first, so that records lost in a broken pipe are not committed.

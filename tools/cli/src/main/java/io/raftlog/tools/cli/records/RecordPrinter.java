@@ -1,7 +1,5 @@
 package io.raftlog.tools.cli.records;
 
-import io.raftlog.client.ConsumerRecord;
-import io.raftlog.client.Header;
 import io.raftlog.tools.cli.format.RecordFormat;
 import io.raftlog.tools.cli.format.RecordView;
 import io.raftlog.tools.cli.output.Output;
@@ -18,30 +16,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Prints consumed records, as text or as JSON or YAML. */
 public interface RecordPrinter {
-    void print(ConsumerRecord<byte[], byte[]> record, Stdout out) throws IOException;
+    void print(RecordView record, Stdout out) throws IOException;
 
     static RecordPrinter formatted(RecordFormat format) {
-        return (record, out) -> format.write(view(record), out);
+        return (record, out) -> format.write(record, out);
     }
 
     /** A printer for a machine-readable format. */
     static RecordPrinter objects(OutputFormat format) {
-        return (record, out) -> new Output(out, format).printNext(Envelope.of(view(record)));
-    }
-
-    private static RecordView view(ConsumerRecord<byte[], byte[]> record) {
-        List<Header> headers = record.headers();
-        return new RecordView(
-                record.topic(),
-                record.partition(),
-                record.offset(),
-                record.leaderEpoch(),
-                record.timestamp(),
-                record.keyBytes(),
-                record.valueBytes(),
-                headers.stream()
-                        .map(header -> new RecordView.HeaderView(header.key(), header.value()))
-                        .toList());
+        return (record, out) -> new Output(out, format).printNext(Envelope.of(record));
     }
 
     /**

@@ -36,7 +36,9 @@ class LogPositionTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "middle", "@", "@-", "@yesterday", "1.5", "@2026-02-30", "@2026-02-14Tx"})
+    @ValueSource(
+            strings = {"", "middle", "@", "@-", "@yesterday", "1.5", "@2026-02-30", "@2026-02-14Tx", "@+999999999-01-01"
+            })
     void anInvalidPositionIsRefusedWithTheSyntax(String text) {
         assertThatThrownBy(() -> parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
