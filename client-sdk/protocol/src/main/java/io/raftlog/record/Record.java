@@ -58,6 +58,11 @@ public final class Record {
         return slice(valuePosition, valueLength);
     }
 
+    /** The number of headers. Unlike {@link #headers}, it decodes nothing. */
+    public int headerCount() {
+        return headerCount;
+    }
+
     /** The headers, in the order in which they were added. They are decoded at each call. */
     public List<RecordHeader> headers() {
         if (headerCount == 0) {

@@ -33,6 +33,9 @@ public interface Copies {
      */
     CompletableFuture<ByteBuffer> read(PartitionId partition, long offset);
 
+    /** Like {@link #read(PartitionId, long)}, but reads at most {@code maxBytes}, or one batch if that is larger. */
+    CompletableFuture<ByteBuffer> read(PartitionId partition, long offset, int maxBytes);
+
     /** Allocates a new producer id. */
     CompletableFuture<Long> newProducerId();
 

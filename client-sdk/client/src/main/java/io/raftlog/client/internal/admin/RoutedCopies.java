@@ -75,14 +75,19 @@ final class RoutedCopies implements Copies {
 
     @Override
     public CompletableFuture<ByteBuffer> read(PartitionId partition, long offset) {
+        return read(partition, offset, READ_BYTES);
+    }
+
+    @Override
+    public CompletableFuture<ByteBuffer> read(PartitionId partition, long offset, int maxBytes) {
         FetchRequest request = FetchRequest.newBuilder()
                 .setMaxWaitMs((int) MAX_FETCH_WAIT.toMillis())
                 .setMinBytes(1)
-                .setMaxBytes(READ_BYTES)
+                .setMaxBytes(maxBytes)
                 .addPartitions(FetchPartition.newBuilder()
                         .setPartition(ClientWire.encode(partition))
                         .setOffset(offset)
-                        .setMaxBytes(READ_BYTES))
+                        .setMaxBytes(maxBytes))
                 .build();
         return forApplications(router.callLeader(partition, BrokerGrpc.getFetchMethod(), request, response -> {
             FetchedPartition fetched = response.getPartitions(0);
