@@ -57,7 +57,8 @@ public final class ReadingRange {
         return !to.isEmpty() && done.size() == to.size();
     }
 
-    private static Map<TopicPartition, Long> offsets(
+    /** Resolves one position to an offset for each partition. */
+    public static Map<TopicPartition, Long> offsets(
             Consumer<?, ?> consumer, Collection<TopicPartition> partitions, LogPosition position) {
         if (position instanceof LogPosition.Start) {
             return consumer.beginningOffsets(partitions);
