@@ -46,6 +46,7 @@ public final class Exchange {
     private static final Map<String, String> ASSET_TYPES =
             Map.of("css", "text/css; charset=utf-8", "js", "text/javascript; charset=utf-8", "svg", "image/svg+xml");
 
+    private static final int MAX_WRITE_BYTES = 16 << 10;
     private static final int MAX_MESSAGE_CHARS = 300;
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
@@ -87,20 +88,37 @@ public final class Exchange {
     }
 
     void serve() throws IOException {
-        Response.Content content;
+        Response response;
         try {
-            content = render(200, respond());
+            response = respond();
+            response = response instanceof Response.Streamed ? response : render(200, response);
         } catch (Exception e) {
-            content = failure(e);
+            response = failure(e);
         }
+        if (response instanceof Response.Streamed streamed) {
+            try {
+                sendHeaders(200, streamed.contentType(), streamed.headers(), 0);
+                streamed.body().writeTo(http.getResponseBody());
+            } finally {
+                streamed.release().run();
+            }
+        } else if (response instanceof Response.Content content) {
+            int length = http.getRequestMethod().equals("HEAD") ? 0 : content.body().length;
+            sendHeaders(content.status(), content.contentType(), content.headers(), length > 0 ? length : -1);
+            // The JDK's server keeps a buffer of twice the largest write for as long as the connection lives.
+            for (int sent = 0; sent < length; sent += MAX_WRITE_BYTES) {
+                http.getResponseBody().write(content.body(), sent, Math.min(MAX_WRITE_BYTES, length - sent));
+            }
+        }
+    }
+
+    /** @param length 0 for a chunked body, and -1 for none */
+    private void sendHeaders(int status, String contentType, Map<String, String> headers, int length)
+            throws IOException {
         HEADERS.forEach(http.getResponseHeaders()::set);
-        content.headers().forEach(http.getResponseHeaders()::set);
-        http.getResponseHeaders().set("Content-Type", content.contentType());
-        boolean hasBody = content.body().length > 0 && !http.getRequestMethod().equals("HEAD");
-        http.sendResponseHeaders(content.status(), hasBody ? content.body().length : -1);
-        if (hasBody) {
-            http.getResponseBody().write(content.body());
-        }
+        headers.forEach(http.getResponseHeaders()::set);
+        http.getResponseHeaders().set("Content-Type", contentType);
+        http.sendResponseHeaders(status, length);
     }
 
     private Response respond() throws Exception {
@@ -260,14 +278,17 @@ public final class Exchange {
             // There is no challenge, because a browser would then keep the password and send it for other sites.
             return isApi ? error(401, error) : loginPage(isGet ? url : "/", error);
         }
-        return error(
-                switch (error.exitCode()) {
-                    case NOT_FOUND -> 404;
-                    case DENIED -> 403;
-                    case UNAVAILABLE -> 503;
-                    default -> error.code().equals(ErrorCode.INTERNAL.label()) ? 500 : 400;
-                },
-                error);
+        return error(status(error), error);
+    }
+
+    /** The HTTP status of a failure. */
+    public static int status(ErrorReport error) {
+        return switch (error.exitCode()) {
+            case NOT_FOUND -> 404;
+            case DENIED -> 403;
+            case UNAVAILABLE -> 503;
+            default -> error.code().equals(ErrorCode.INTERNAL.label()) ? 500 : 400;
+        };
     }
 
     private Response.Content error(int status, ErrorReport error) {

@@ -1,5 +1,7 @@
 package io.raftlog.tools.console.web;
 
+import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,6 +46,25 @@ public sealed interface Response {
      * @param message what was done, which that page shows once; may be empty
      */
     record Redirect(String location, String message) implements Response {}
+
+    /**
+     * Content that is written while it is sent, with the status 200.
+     *
+     * @param release runs once the content is sent, or sending it has failed
+     */
+    record Streamed(String contentType, Map<String, String> headers, Body body, Runnable release) implements Response {
+        public interface Body {
+            void writeTo(OutputStream out) throws IOException;
+        }
+
+        public Streamed(String contentType, Map<String, String> headers, Body body) {
+            this(contentType, headers, body, () -> {});
+        }
+
+        public Streamed releasing(Runnable resource) {
+            return new Streamed(contentType, headers, body, resource);
+        }
+    }
 
     /** Any other content. The array is not copied. */
     @SuppressWarnings("ArrayRecordComponent")
