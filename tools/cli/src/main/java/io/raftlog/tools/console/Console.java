@@ -2,6 +2,7 @@ package io.raftlog.tools.console;
 
 import io.raftlog.tools.console.groups.GroupList;
 import io.raftlog.tools.console.overview.Overview;
+import io.raftlog.tools.console.records.Records;
 import io.raftlog.tools.console.topics.TopicList;
 import io.raftlog.tools.console.transactions.TransactionList;
 import io.raftlog.tools.console.users.UserPages;
@@ -21,7 +22,7 @@ public final class Console {
 
         sections.add(TopicList.section());
 
-        // Records
+        sections.add(Records.section());
 
         sections.add(GroupList.section());
         sections.add(TransactionList.section());

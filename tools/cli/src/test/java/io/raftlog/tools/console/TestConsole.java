@@ -103,6 +103,10 @@ public final class TestConsole implements AutoCloseable {
         return node.kafkaAddress().orElseThrow().toString();
     }
 
+    public String bootstrapServers() {
+        return node.address().toString();
+    }
+
     /** The address of the console that has this access. */
     public String url(Access access) {
         return servers.get(List.of(Access.values()).indexOf(access)).url();

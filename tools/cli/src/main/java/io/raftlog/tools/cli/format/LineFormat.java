@@ -1,5 +1,7 @@
 package io.raftlog.tools.cli.format;
 
+import io.raftlog.client.Header;
+import io.raftlog.client.ProducerRecord;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -27,6 +29,19 @@ public final class LineFormat {
         public Parts(
                 byte @Nullable [] key, byte @Nullable [] value, @Nullable Integer partition, @Nullable Long timestamp) {
             this(key, value, partition, timestamp, List.of());
+        }
+
+        /** @throws IllegalArgumentException if the partition is negative, or the timestamp is before 1970 */
+        public ProducerRecord<byte[], byte[]> toRecord(String topic) {
+            return new ProducerRecord<>(
+                    topic,
+                    partition,
+                    timestamp,
+                    key,
+                    value,
+                    headers.stream()
+                            .map(header -> Header.of(header.key(), header.value()))
+                            .toList());
         }
     }
 

@@ -25,6 +25,7 @@ import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.raftlog.protocol.Names;
 import java.io.IOException;
+import java.io.Writer;
 import java.util.List;
 
 /**
@@ -74,6 +75,25 @@ public final class Json {
     /** Formats a value as JSON on one line. */
     public static String line(Object value) {
         return Names.escapedJson(write(MAPPER, value));
+    }
+
+    /** Writes a {@link #line} and a line feed piece by piece. Escapes can make the line six times as large as the value. */
+    public static void writeLine(Object value, Writer out) throws IOException {
+        MAPPER.writeValue(
+                new Writer() {
+                    @Override
+                    public void write(char[] chars, int offset, int length) throws IOException {
+                        out.write(Names.escapedJson(new String(chars, offset, length)));
+                    }
+
+                    @Override
+                    public void flush() {}
+
+                    @Override
+                    public void close() {}
+                },
+                value);
+        out.write('\n');
     }
 
     /** Formats a value as indented JSON. */

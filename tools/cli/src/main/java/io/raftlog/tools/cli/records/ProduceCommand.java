@@ -170,12 +170,11 @@ public final class ProduceCommand extends Subcommand {
     }
 
     private ProducerRecord<byte[], byte[]> record(LineFormat.Parts parts, List<Header> commonHeaders) {
-        Integer chosen = parts.partition() == null ? partition : parts.partition();
-        List<Header> all = Stream.concat(
-                        parts.headers().stream().map(header -> Header.of(header.key(), header.value())),
-                        commonHeaders.stream())
-                .toList();
-        return new ProducerRecord<>(topic, chosen, parts.timestamp(), parts.key(), parts.value(), all);
+        ProducerRecord<byte[], byte[]> record = parts.toRecord(topic);
+        for (Header header : commonHeaders) {
+            record = record.withHeader(header);
+        }
+        return record.partition() == null && partition != null ? record.withPartition(partition) : record;
     }
 
     private Lines open() throws IOException {
@@ -226,10 +225,11 @@ public final class ProduceCommand extends Subcommand {
         return inputFormat == null ? InputRecords.refusingEnvelopes(whole) : whole;
     }
 
-    private static Header header(String text) {
+    /** Parses {@code KEY:VALUE}. */
+    public static Header header(String text) {
         int colon = text.indexOf(':');
         if (colon < 1) {
-            throw CommandFailure.usage("\"" + text + "\" is not a header", "write -H key:value");
+            throw CommandFailure.usage("\"" + text + "\" is not a header", "write it as key:value");
         }
         return Header.of(text.substring(0, colon), text.substring(colon + 1));
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Null keys and values are distinguished from empty ones. Only the value field is required, so lines can also be
  * written by hand. Unknown fields are rejected rather than dropped.
  */
-final class RecordLine {
+public final class RecordLine {
     private static final Set<String> FIELDS = Set.of(
             "topic",
             "partition",
@@ -42,8 +42,9 @@ final class RecordLine {
      * Parses one line.
      *
      * @param keepPartition whether the record goes to the partition that the line names
+     * @throws IllegalArgumentException with a reason that continues "line 7 …"
      */
-    static LineFormat.Parts read(byte[] line, boolean keepPartition) {
+    public static LineFormat.Parts read(byte[] line, boolean keepPartition) {
         JsonNode record = object(line);
         requireOnly(FIELDS, record);
         return new LineFormat.Parts(

@@ -61,6 +61,17 @@ document.addEventListener("htmx:afterRequest", (event) => {
   if (isPoll(event)) root.classList.toggle("stale", !successful);
 });
 
+// A live tail rests while it is paused or unseen, and keeps a bounded number of rows.
+const MAX_TAIL_ROWS = 500;
+
+document.addEventListener("htmx:beforeRequest", (event) => {
+  if (event.detail.elt.id === "tail" && (document.hidden || document.getElementById("tail-paused").checked)) event.preventDefault();
+});
+
+document.addEventListener("htmx:afterRequest", (event) => {
+  if (event.detail.elt.id === "tail") [...event.detail.target.rows].slice(MAX_TAIL_ROWS).forEach((row) => row.remove());
+});
+
 document.addEventListener("click", (event) => {
   const button = event.target.closest("button");
   if (button?.matches("[data-theme-toggle]")) {
