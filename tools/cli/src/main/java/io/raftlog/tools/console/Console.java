@@ -1,7 +1,9 @@
 package io.raftlog.tools.console;
 
 import io.raftlog.tools.console.groups.GroupList;
+import io.raftlog.tools.console.nodes.NodePages;
 import io.raftlog.tools.console.overview.Overview;
+import io.raftlog.tools.console.raft.RaftPage;
 import io.raftlog.tools.console.records.Records;
 import io.raftlog.tools.console.topics.TopicList;
 import io.raftlog.tools.console.transactions.TransactionList;
@@ -18,7 +20,7 @@ public final class Console {
     public static List<Section> sections() {
         List<Section> sections = new ArrayList<>();
         sections.add(Overview.section());
-        // Raft
+        sections.add(RaftPage.section());
 
         sections.add(TopicList.section());
 
@@ -27,7 +29,7 @@ public final class Console {
         sections.add(GroupList.section());
         sections.add(TransactionList.section());
 
-        // Nodes
+        sections.add(NodePages.section());
 
         sections.add(UserPages.section());
         return sections;

@@ -108,7 +108,7 @@ public record HealthView(
     }
 
     /** Describes a node's readiness in a word or two. The node's notices have the details. */
-    static String state(NodeStatus status) {
+    public static String state(NodeStatus status) {
         if (status.ready()) {
             return "ready";
         }

@@ -39,6 +39,12 @@ import picocli.CommandLine.Parameters;
             NodeCommand.Remove.class
         })
 public final class NodeCommand {
+    /** A node's state in the metadata, in one word. A draining node without replicas is {@code drained}. */
+    public static String state(PlacementDescription.Member node) {
+        boolean drained = node.state() == PlacementDescription.State.DRAINING && node.replicas() == 0;
+        return drained ? "drained" : node.state().name().toLowerCase(Locale.ROOT);
+    }
+
     @Command(name = "list", description = "Show the registered nodes, their replicas and their state.")
     static final class ListNodes extends Subcommand {
         /**
@@ -74,12 +80,11 @@ public final class NodeCommand {
                     PlacementDescription placement,
                     Map<Integer, String> versions,
                     String rack) {
-                boolean drained = node.state() == PlacementDescription.State.DRAINING && node.replicas() == 0;
                 return new NodeView(
                         node.nodeId(),
                         node.address().toString(),
                         rack,
-                        drained ? "drained" : node.state().name().toLowerCase(Locale.ROOT),
+                        NodeCommand.state(node),
                         node.maintenanceUntil()
                                 .map(end -> end.truncatedTo(ChronoUnit.SECONDS))
                                 .orElse(null),

@@ -75,7 +75,7 @@ public record RaftGroup(
     /**
      * One replica.
      *
-     * @param entriesBehind the lag in Raft log entries, as the leader reports it; 0 if it reports none
+     * @param entriesBehind the lag in Raft log entries, as the leader reports it; 0 if it reports none, or if the replica is missing
      */
     public record Replica(Role role, long entriesBehind) {
         /** The followers of a busy group are always a few entries behind, because appends are pipelined. */

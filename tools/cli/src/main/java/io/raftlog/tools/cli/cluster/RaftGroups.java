@@ -195,7 +195,10 @@ public final class RaftGroups {
         } else {
             role = Role.FOLLOWER;
         }
-        return new Replica(role, progress.map(Follower::entriesBehind).orElse(0L));
+        // A new leader that has never reached a replica reports the whole log as its lag.
+        return new Replica(
+                role,
+                role.isMissing() ? 0 : progress.map(Follower::entriesBehind).orElse(0L));
     }
 
     private static Condition condition(Collection<Replica> replicas, boolean tooFew, boolean moving) {

@@ -6,7 +6,9 @@ import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.cli.cluster.HealthView;
+import io.raftlog.tools.cli.output.CommandFailure;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -76,6 +78,17 @@ public record ClusterSnapshot(
                         replica -> replica.topicPartition().orElseThrow(),
                         Function.identity(),
                         BinaryOperator.maxBy(Comparator.comparingInt(ReplicaStatus::leaderEpoch))));
+    }
+
+    /** Returns this snapshot, or throws {@link CommandFailure} if the user may not see the status of the nodes. */
+    public ClusterSnapshot requireStatus() {
+        if (denied) {
+            throw CommandFailure.of(
+                    ErrorCode.NOT_AUTHORIZED,
+                    "the status of the nodes needs the permission Describe on the cluster",
+                    "see your permissions:  raftlog whoami");
+        }
+        return this;
     }
 
     public HealthView health() {

@@ -16,7 +16,7 @@ import java.util.Map;
  */
 public final class Rates {
     public static final Duration HISTORY = Duration.ofMinutes(8);
-    static final Rates NONE = new Rates(Instant.EPOCH, Map.of(), Map.of(), List.of());
+    public static final Rates NONE = new Rates(Instant.EPOCH, Map.of(), Map.of(), List.of());
 
     /** Shorter intervals would show mostly the jitter of the polls. */
     private static final Duration MIN_INTERVAL = Duration.ofMillis(1_800);

@@ -1,0 +1,59 @@
+package io.raftlog.tools.console.raft;
+
+import io.raftlog.client.admin.Election;
+import io.raftlog.tools.cli.cluster.RaftGroup;
+import io.raftlog.tools.console.web.Links;
+import io.raftlog.tools.console.web.Paging;
+import io.raftlog.tools.console.web.Request;
+import io.raftlog.tools.console.web.Response;
+import io.raftlog.tools.console.web.Route;
+import io.raftlog.tools.console.web.Section;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The view of {@code raft/page.jte}.
+ *
+ * @param topic the topic whose partitions are shown; empty for all groups
+ */
+public record RaftPage(RaftPicture picture, Paging<GroupRow> rows, String topic, String search) {
+    private static final Duration REFRESH = Duration.ofMillis(500);
+
+    public static Section section() {
+        return Section.of(
+                "Raft", Route.get("/raft", RaftPage::show), Route.get("/raft/elections", RaftPage::elections));
+    }
+
+    private static Response show(Request request) throws Exception {
+        RaftPicture picture = RaftPicture.of(request.watch().snapshot().requireStatus());
+        String topic = request.param("topic");
+        String search = request.param("q").strip();
+        List<RaftGroup> found = picture.groups().stream()
+                .filter(group -> group.name().contains(search))
+                .toList();
+        List<GroupRow> rows = topic.isEmpty() ? GroupRow.of(found) : GroupRow.ofTopic(found, topic);
+        var view = new RaftPage(picture, Paging.of(request, rows), topic, search);
+        return topic.isEmpty()
+                ? Response.page("Raft", "raft/page.jte", view, Links.command("cluster", "raft"))
+                        .every(REFRESH)
+                : Response.page(topic, "raft/page.jte", view, Links.command("cluster", "raft", "--", topic))
+                        .under("Raft", "/raft")
+                        .every(REFRESH);
+    }
+
+    /** The view of {@code raft/elections.jte}. */
+    public record Elections(RaftPicture picture, Paging<Election> elections) {}
+
+    private static Response elections(Request request) throws Exception {
+        RaftPicture picture = RaftPicture.of(request.watch().snapshot().requireStatus());
+        List<Election> newestFirst = picture.waves().stream()
+                .flatMap(wave -> wave.elections().stream())
+                .sorted(Comparator.comparing(Election::time).reversed())
+                .toList();
+        var view = new Elections(picture, Paging.of(request, newestFirst));
+        return Response.page("Elections", "raft/elections.jte", view, Links.command("cluster", "elections"))
+                .under("Raft", "/raft")
+                .every(Duration.ofSeconds(1));
+    }
+}
