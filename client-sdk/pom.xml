@@ -20,4 +20,14 @@
     <module>junit</module>
     <module>examples</module>
   </modules>
+
+  <profiles>
+    <profile>
+      <!-- The starter is a project for users to copy, with no parent. CI builds and tests it with its own POM. -->
+      <id>full</id>
+      <modules>
+        <module>examples/starter</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>
