@@ -7,7 +7,8 @@ async function main() {
 
   const producer = kafka.producer({ idempotent: true }) // A retry writes nothing twice.
   await producer.connect()
-  const [written] = await producer.send({ topic: 'pages', messages: [{ key: 'ann', value: '/home' }] })
+  const value = JSON.stringify({ page: '/home' })
+  const [written] = await producer.send({ topic: 'pages', messages: [{ key: 'ann', value }] })
   console.log(`written to ${written.topicName}/${written.partition}@${written.baseOffset}`)
   await producer.disconnect()
 
@@ -16,7 +17,7 @@ async function main() {
   await consumer.subscribe({ topics: ['pages'], fromBeginning: true })
   await new Promise(done => consumer.run({
     eachMessage: async ({ message }) => {
-      console.log(`${message.key} saw ${message.value}`)
+      console.log(`${message.key} saw ${JSON.parse(message.value).page}`)
       done()
     }
   }))

@@ -1,23 +1,26 @@
 package io.raftlog.examples;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.apache.kafka.streams.CloseOptions.GroupMembershipOperation.LEAVE_GROUP;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
+import io.raftlog.examples.support.Cluster;
+import io.raftlog.examples.support.Json;
+import io.raftlog.examples.support.Page;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.streams.CloseOptions;
@@ -25,119 +28,158 @@ import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StoreQueryParameters;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
-import org.apache.kafka.streams.errors.InvalidStateStoreException;
+import org.apache.kafka.streams.errors.LogAndContinueExceptionHandler;
+import org.apache.kafka.streams.kstream.Consumed;
+import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.TimeWindows;
-import org.apache.kafka.streams.state.BuiltInDslStoreSuppliers;
+import org.apache.kafka.streams.state.BuiltInDslStoreSuppliers.InMemoryDslStoreSuppliers;
 import org.apache.kafka.streams.state.QueryableStoreTypes;
 
 /**
- * An example of site analytics. A simulated web site writes a record for each page view. Kafka Streams counts the views
- * by page and country in five-second windows, and a web page shows the live counts.
+ * An example of site analytics, written only with Kafka's libraries. A simulated web site writes a record for each
+ * visit. Kafka Streams counts them by page and country, and a web page shows the counts and the nodes of the cluster.
  */
 public final class Analytics {
     private static final String VISITS = "visits";
     private static final String COUNTS = "counts";
-    private static final Duration WINDOW = Duration.ofSeconds(5);
+    private static final Duration WINDOW = Duration.ofSeconds(2);
+    private static final Duration SHOWN = Duration.ofMinutes(2);
 
-    private Analytics() {}
-
-    public static void main(String[] args) throws Exception {
-        String cluster = args.length > 0 ? args[0] : "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094";
-        int port = args.length > 1 ? Integer.parseInt(args[1]) : 8080;
-        try (var admin = Admin.create(Map.of("bootstrap.servers", cluster))) {
-            if (!admin.listTopics().names().get().contains(VISITS)) {
-                admin.createTopics(List.of(new NewTopic(VISITS, Optional.of(3), Optional.empty())))
-                        .all()
-                        .get();
-            }
-        }
-        var streams = count(cluster);
-        serve(streams, port);
-        streams.start();
-        // On Ctrl-C the program leaves its group, so that the next run need not wait for the session timeout.
-        Runtime.getRuntime()
-                .addShutdownHook(new Thread(() -> streams.close(CloseOptions.groupMembershipOperation(LEAVE_GROUP))));
-        visit(cluster);
+    record Visit(String page, String country) {
+        static final Serde<Visit> JSON = Json.kafkaSerde(Visit.class);
     }
 
-    /**
-     * Builds the topology. The counts are kept in memory and backed by a changelog topic, which restores them after a
-     * restart.
-     */
-    private static KafkaStreams count(String cluster) {
-        var builder = new StreamsBuilder();
-        builder.<String, String>stream(VISITS) // visitor -> "/tea,DE"
-                .groupBy((visitor, pageAndCountry) -> pageAndCountry)
-                // A late visit, for example after a node failure, still counts in its window for a grace period of a
-                // minute.
-                .windowedBy(TimeWindows.ofSizeAndGrace(WINDOW, Duration.ofMinutes(1)))
-                .count(Materialized.as(COUNTS));
+    record Count(long startMs, String page, String country, long visits) {}
 
-        return new KafkaStreams(
+    /** A node, with the partitions of the visits that it leads. */
+    record Node(int id, boolean up, List<Integer> leads) {}
+
+    record Change(long atMs, int node, boolean up) {}
+
+    private final Map<Integer, Node> nodes = new ConcurrentSkipListMap<>();
+    private final List<Change> changes = new CopyOnWriteArrayList<>();
+    private final AtomicLong acknowledged = new AtomicLong();
+    private final AtomicLong failed = new AtomicLong();
+    private final KafkaStreams streams;
+    private volatile boolean clusterResponds;
+
+    /** Builds the topology. The counts are in memory, and a changelog topic restores them after a restart. */
+    private Analytics(String servers) {
+        var builder = new StreamsBuilder();
+        builder.stream(VISITS, Consumed.with(Serdes.String(), Visit.JSON))
+                .groupBy((visitor, visit) -> visit, Grouped.with(Visit.JSON, Visit.JSON))
+                // A visit that is delayed, for example by a failover, still counts in its window.
+                .windowedBy(TimeWindows.ofSizeAndGrace(WINDOW, SHOWN))
+                .count(Materialized.as(COUNTS));
+        streams = new KafkaStreams(
                 builder.build(),
                 new StreamsConfig(Map.of(
-                        "application.id", "analytics",
-                        "bootstrap.servers", cluster,
-                        "default.key.serde", Serdes.StringSerde.class,
-                        "default.value.serde", Serdes.StringSerde.class,
-                        "dsl.store.suppliers.class", BuiltInDslStoreSuppliers.InMemoryDslStoreSuppliers.class)));
+                        "application.id",
+                        "analytics",
+                        "bootstrap.servers",
+                        servers,
+                        "deserialization.exception.handler",
+                        LogAndContinueExceptionHandler.class,
+                        "dsl.store.suppliers.class",
+                        InMemoryDslStoreSuppliers.class)));
     }
 
-    /**
-     * Serves the web page with the charts. Also serves the counts of the last two minutes, which the page polls every
-     * second.
-     */
-    private static void serve(KafkaStreams streams, int port) throws IOException {
-        var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
-        server.createContext("/", request -> {
-            try (var page = Analytics.class.getResourceAsStream("/analytics.html")) {
-                respond(request, 200, "text/html", page.readAllBytes());
-            }
-        });
-        server.createContext("/counts", request -> {
-            try {
-                respond(request, 200, "text/csv", counts(streams).getBytes(UTF_8));
-            } catch (InvalidStateStoreException e) { // Kafka Streams is still starting or restoring its state.
-                respond(request, 503, "text/plain", e.toString().getBytes(UTF_8));
-            }
-        });
-        server.start();
-        System.out.println("open http://127.0.0.1:" + server.getAddress().getPort());
+    public static void main(String[] args) throws Exception {
+        String servers = Cluster.kafkaServers(args, new NewTopic(VISITS, Optional.of(3), Optional.empty()));
+        new Analytics(servers).run(servers, args.length > 1 ? Integer.parseInt(args[1]) : 8080);
     }
 
-    /** Returns the counts as CSV, with one line per window, page and country: {@code 1798750000000,/tea,DE,17}. */
-    private static String counts(KafkaStreams streams) {
-        var store = streams.store(
-                StoreQueryParameters.fromNameAndType(COUNTS, QueryableStoreTypes.<String, Long>windowStore()));
-        var lines = new StringBuilder();
-        try (var counts = store.fetchAll(Instant.now().minusSeconds(120), Instant.now())) {
-            counts.forEachRemaining(count ->
-                    lines.append(count.key.window().start() + "," + count.key.key() + "," + count.value + "\n"));
-        }
-        return lines.toString();
-    }
-
-    private static void respond(HttpExchange request, int status, String type, byte[] body) throws IOException {
-        request.getResponseHeaders().set("Content-Type", type + "; charset=utf-8");
-        request.sendResponseHeaders(status, body.length);
-        try (var out = request.getResponseBody()) {
-            out.write(body);
+    private void run(String servers, int port) throws Exception {
+        Map<String, Object> config = Map.of("bootstrap.servers", servers);
+        try (var page = new Page("analytics.html", port, this::state);
+                var site = new KafkaProducer<>(config, new StringSerializer(), Visit.JSON.serializer())) {
+            streams.start();
+            // On Ctrl-C the program leaves its group, so that the next run need not wait for the session timeout.
+            var leave = CloseOptions.groupMembershipOperation(LEAVE_GROUP);
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> streams.close(leave)));
+            var watcher = new Thread(() -> watchNodes(servers), "nodes");
+            watcher.setDaemon(true);
+            watcher.start();
+            simulate(site);
         }
     }
 
-    /** Simulates the web site. Some pages and countries have more visitors than others. */
-    private static void visit(String cluster) throws InterruptedException {
-        var pages = List.of("/", "/tea", "/scones", "/mugs", "/about");
-        var countries = List.of("DE", "FR", "IN", "BR", "JP", "US");
-        var random = new Random();
-        var site = new KafkaProducer<>(
-                Map.of("bootstrap.servers", cluster), new StringSerializer(), new StringSerializer());
+    private void watchNodes(String servers) {
+        var admin = Admin.create(
+                Map.of("bootstrap.servers", servers, "request.timeout.ms", 2_000, "default.api.timeout.ms", 5_000));
         while (true) {
-            String page = pages.get((int) (pages.size() * Math.pow(random.nextDouble(), 2)));
-            String country = countries.get((int) (countries.size() * Math.pow(random.nextDouble(), 1.5)));
-            site.send(new ProducerRecord<>(VISITS, "visitor-" + random.nextInt(1000), page + "," + country));
-            Thread.sleep(random.nextInt(50));
+            try {
+                noteNodes(admin);
+                clusterResponds = true;
+                Thread.sleep(500);
+            } catch (ExecutionException | InterruptedException e) {
+                clusterResponds = false;
+            }
+        }
+    }
+
+    /** Notes each node that goes down or comes back. The cluster lists only the nodes that are up. */
+    private void noteNodes(Admin admin) throws ExecutionException, InterruptedException {
+        var up = admin.describeCluster().nodes().get();
+        var partitions = admin.describeTopics(List.of(VISITS))
+                .allTopicNames()
+                .get()
+                .get(VISITS)
+                .partitions();
+        var replicas = partitions.stream().flatMap(partition -> partition.replicas().stream());
+        for (int id : replicas.map(replica -> replica.id()).distinct().toList()) {
+            var leads = partitions.stream()
+                    .filter(partition ->
+                            partition.leader() != null && partition.leader().id() == id)
+                    .map(partition -> partition.partition());
+            var node = new Node(id, up.stream().anyMatch(live -> live.id() == id), leads.toList());
+            var before = nodes.put(id, node);
+            if (before != null && before.up != node.up) {
+                changes.add(new Change(System.currentTimeMillis(), id, node.up));
+            }
+        }
+    }
+
+    /** Returns what the page shows. */
+    private Map<String, Object> state() {
+        var now = Instant.now();
+        var counts = new ArrayList<Count>();
+        if (streams.state() == KafkaStreams.State.RUNNING) {
+            var query = StoreQueryParameters.fromNameAndType(COUNTS, QueryableStoreTypes.<Visit, Long>windowStore());
+            try (var windows = streams.store(query).fetchAll(now.minus(SHOWN), now)) {
+                windows.forEachRemaining(count -> counts.add(new Count(
+                        count.key.window().start(), count.key.key().page, count.key.key().country, count.value)));
+            }
+        }
+        changes.removeIf(change -> change.atMs < now.minus(SHOWN).toEpochMilli());
+        return Map.of(
+                "nowMs", now.toEpochMilli(),
+                "streams", streams.state(),
+                "counts", counts,
+                "nodes", clusterResponds ? nodes.values() : List.of(),
+                "changes", changes,
+                "acknowledged", acknowledged.get(),
+                "failed", failed.get());
+    }
+
+    /** Simulates the web site until Kafka Streams stops. The visitors come in waves, and prefer some pages. */
+    private void simulate(KafkaProducer<String, Visit> site) throws InterruptedException {
+        var pages = List.of("/", "/tea", "/scones", "/mugs", "/basket", "/about");
+        var countries = List.of("DE", "US", "IN", "BR", "JP", "FR");
+        var random = new Random();
+        while (!streams.state().hasStartedOrFinishedShuttingDown()) {
+            var visit =
+                    new Visit(pages.get((int) (pages.size() * Math.pow(random.nextDouble(), 2))), countries.get((int)
+                            (countries.size() * Math.pow(random.nextDouble(), 1.5))));
+            site.send(new ProducerRecord<>(VISITS, "visitor-" + random.nextInt(1000), visit), (written, failure) -> {
+                (failure == null ? acknowledged : failed).incrementAndGet();
+                if (failure != null) { // The producer has already retried for two minutes.
+                    System.err.println("a visit failed: " + failure.getMessage());
+                }
+            });
+            double visitsPerSecond = 50 + 25 * Math.sin(System.currentTimeMillis() / 9_000.0);
+            Thread.sleep((long) (random.nextDouble(2_000) / visitsPerSecond));
         }
     }
 }

@@ -1,164 +1,194 @@
 package io.raftlog.examples;
 
+import io.raftlog.client.Consumer;
 import io.raftlog.client.Producer;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serde;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.StartFrom;
-import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.error.DecodingException;
+import io.raftlog.examples.support.Cluster;
+import io.raftlog.examples.support.Json;
+import io.raftlog.examples.support.Page;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * An example of ride sharing. Drivers and customers report their positions about once a second. Two views are computed
- * from the same events: the distance to your driver, and the price in each district. Some events arrive late, and some
- * are duplicated.
+ * An example of ride sharing. Drivers and customers report their positions, some late and some twice. A web page shows
+ * two views of these events: a map of the drivers, and the price in each district.
  */
 public final class Rides {
     private static final String DRIVERS = "driver-positions";
     private static final String REQUESTS = "ride-requests";
     private static final Duration WINDOW = Duration.ofSeconds(30);
+    private static final List<String> DISTRICTS = List.of("northwest", "northeast", "southwest", "southeast");
 
-    /** The position of a driver or passenger, in kilometres, with a timestamp from the sender's clock. */
+    /** A position in kilometres from the city's southwest corner, with a timestamp from the sender's clock. */
     record Position(long atMs, double x, double y) {
-        static final Serde<Position> SERDE = Serdes.string().map(Position::parse, Position::text);
-
-        static Position parse(String text) {
-            String[] part = text.split(",");
-            return new Position(Long.parseLong(part[0]), Double.parseDouble(part[1]), Double.parseDouble(part[2]));
-        }
-
-        String text() {
-            return atMs + "," + x + "," + y;
-        }
-
-        double distanceTo(Position other) {
-            return Math.hypot(x - other.x, y - other.y);
-        }
+        static final Serde<Position> JSON = Json.serde(Position.class);
 
         String district() {
-            return (y < 5 ? "south" : "north") + (x < 5 ? "west" : "east");
+            return (y < 4 ? "south" : "north") + (x < 6 ? "west" : "east");
         }
     }
 
-    /** The last position of each driver or customer. */
+    /** The latest position of each driver or customer. Thread-safe. */
     static final class LatestPositions {
-        private final Map<String, Position> newest = new ConcurrentHashMap<>();
+        private final Map<String, Position> latest = new TreeMap<>();
+        private long ignored;
 
         /** Keeps the position with the latest timestamp, so that late and duplicate events have no effect. */
-        void add(String id, Position position) {
-            newest.merge(id, position, (known, next) -> next.atMs > known.atMs ? next : known);
+        synchronized void add(String id, Position position) {
+            var known = latest.get(id);
+            if (known == null || position.atMs > known.atMs) {
+                latest.put(id, position);
+            } else {
+                ignored++;
+            }
         }
 
-        Position of(String id) {
-            return newest.get(id);
+        /** Returns the positions of the 30 seconds before {@code nowMs}, and forgets the older ones. */
+        synchronized Map<String, Position> at(long nowMs) {
+            latest.values().removeIf(position -> position.atMs <= nowMs - WINDOW.toMillis());
+            return new TreeMap<>(latest);
         }
 
-        /** How many of this view's drivers or customers were in a district in the 30 seconds before {@code nowMs}. */
-        long in(String district, long nowMs) {
-            return newest.values().stream()
-                    .filter(position -> position.atMs > nowMs - WINDOW.toMillis())
+        synchronized long ignored() {
+            return ignored;
+        }
+    }
+
+    /** The price factor of a district rises when it has more ride requests than drivers. */
+    record District(String name, long requests, long drivers, double price) {
+        static District of(String name, Map<String, Position> requests, Map<String, Position> drivers) {
+            long demand = count(requests, name);
+            long supply = count(drivers, name);
+            return new District(name, demand, supply, Math.max(1, (double) demand / Math.max(1, supply)));
+        }
+
+        private static long count(Map<String, Position> positions, String district) {
+            return positions.values().stream()
                     .filter(position -> position.district().equals(district))
                     .count();
         }
     }
 
-    private final Random random = new Random();
+    private final LatestPositions drivers = new LatestPositions();
+    private final LatestPositions requests = new LatestPositions();
+    private final AtomicLong acknowledged = new AtomicLong();
+    private final AtomicLong failed = new AtomicLong();
     private final List<Runnable> inTunnel = new ArrayList<>();
+    private final Random random = new Random();
+
+    private Rides() {}
 
     public static void main(String[] args) throws Exception {
-        var client = RaftlogClient.connect(args.length > 0 ? args[0] : "127.0.0.1:9401,127.0.0.1:9402");
-        var topics = client.admin().listTopics().get();
-        for (String name : List.of(DRIVERS, REQUESTS)) {
-            if (topics.stream().noneMatch(topic -> topic.name().equals(name))) {
-                client.admin().createTopic(NewTopic.of(name).withPartitions(3)).get();
+        var rides = new Rides();
+        try (var client = Cluster.connect(args, DRIVERS, REQUESTS);
+                var page = new Page("rides.html", args.length > 1 ? Integer.parseInt(args[1]) : 8081, rides::state)) {
+            var phones = client.producer(Serdes.string(), Position.JSON).build();
+            var positions = follow(client, DRIVERS);
+            var wishes = follow(client, REQUESTS);
+            // One thread does everything, so an error ends the program and cannot leave a view standing still.
+            for (int step = 0; ; step++) {
+                rides.simulate(phones, step);
+                Thread.sleep(500);
+                update(rides.drivers, positions);
+                update(rides.requests, wishes);
             }
         }
-        var drivers = follow(client, DRIVERS);
-        var requests = follow(client, REQUESTS);
-        var phones = client.producer(Serdes.string(), Position.SERDE).build();
-        var city = new Rides();
-        var you = new Position(0, 5, 5);
-        for (int second = 0; ; second++) {
-            city.send(phones, second);
-            Thread.sleep(1_000);
-            var ride = drivers.of("dora");
-            if (ride != null) {
-                System.out.println(howClose(ride.distanceTo(you)) + prices(drivers, requests));
-            }
-        }
-    }
-
-    private static String howClose(double km) {
-        return km < 0.3
-                ? "dora is here!                        "
-                : String.format("dora %-20s you  %.1f km   ", ".".repeat((int) (km * 3)), km);
-    }
-
-    /** Computes the price factor of each district. It rises when there are more ride requests than drivers. */
-    private static String prices(LatestPositions drivers, LatestPositions requests) {
-        var line = new StringBuilder();
-        long now = System.currentTimeMillis();
-        for (String district : List.of("northwest", "northeast", "southwest", "southeast")) {
-            double demand = requests.in(district, now);
-            double price = Math.max(1, demand / Math.max(1, drivers.in(district, now)));
-            line.append(String.format("  %s x%.1f", district, price));
-        }
-        return line.toString();
     }
 
     /** Reads a topic without a group, so that every process that builds this view sees all partitions. */
-    private static LatestPositions follow(RaftlogClient client, String topic) {
-        var view = new LatestPositions();
-        var consumer = client.consumer(Serdes.string(), Position.SERDE)
+    private static Consumer<String, Position> follow(RaftlogClient client, String topic) {
+        var consumer = client.consumer(Serdes.string(), Position.JSON)
                 .startFrom(StartFrom.at(Instant.now().minus(WINDOW)))
                 .build();
         consumer.assignTopic(topic);
-        new Thread(
-                        () -> {
-                            while (true) {
-                                consumer.poll(Duration.ofSeconds(1))
-                                        .forEach(record -> view.add(record.key(), record.value()));
-                            }
-                        },
-                        topic)
-                .start();
-        return view;
+        return consumer;
     }
 
-    /**
-     * Simulates the phones of a small city. One message in ten is delayed by a tunnel, and one in ten is sent twice.
-     */
-    private void send(Producer<String, Position> phones, int second) {
-        long now = System.currentTimeMillis();
-        var positions = new HashMap<String, Position>();
-        double toGo = Math.max(0, 5 - 0.3 * (second % 22));
-        positions.put("dora", new Position(now, 5 + 0.8 * toGo, 5 - 0.6 * toGo));
-        for (int i = 0; i < 30; i++) {
-            double angle = i + second / 20.0;
-            positions.put("driver-" + i, new Position(now, 5 + 4 * Math.sin(angle), 5 + 4 * Math.cos(2 * angle)));
-        }
-        positions.forEach((driver, position) -> {
-            Runnable message = () -> phones.send(DRIVERS, driver, position);
-            switch (random.nextInt(10)) {
-                case 0 -> inTunnel.add(message);
-                case 1 -> List.of(message, message).forEach(Runnable::run);
-                default -> message.run();
+    private static void update(LatestPositions view, Consumer<String, Position> consumer) {
+        for (var record : consumer.poll(Duration.ofMillis(10))) {
+            try {
+                if (record.key() != null && record.value() != null) {
+                    view.add(record.key(), record.value());
+                }
+            } catch (DecodingException e) {
+                System.err.println("skipped " + record + ": it is not a position");
             }
-        });
-        if (second % 5 == 0) {
+        }
+    }
+
+    /** Returns what the page shows. */
+    private Map<String, Object> state() {
+        long now = System.currentTimeMillis();
+        var driving = drivers.at(now);
+        var waiting = requests.at(now);
+        var districts = DISTRICTS.stream()
+                .map(name -> District.of(name, waiting, driving))
+                .toList();
+        return Map.of(
+                "drivers",
+                driving,
+                "requests",
+                waiting,
+                "districts",
+                districts,
+                "acknowledged",
+                acknowledged.get(),
+                "failed",
+                failed.get(),
+                "ignored",
+                drivers.ignored());
+    }
+
+    /** Simulates half a second of a city of 12 by 8 kilometres, whose streets are a kilometre apart. */
+    private void simulate(Producer<String, Position> phones, int step) {
+        long now = System.currentTimeMillis();
+        double toGo = Math.max(0, 6 - 0.15 * (step % 50)); // Dora drives north, then west to you at (5, 5), and waits.
+        report(phones, "dora", new Position(now, 5 + Math.min(toGo, 4), 5 - Math.max(0, toGo - 4)));
+        for (int i = 0; i < 24; i++) { // The others drive up and down their streets.
+            double along = 0.5 + 0.47 * Math.sin(i * 2.4 + step / 40.0);
+            var position =
+                    i % 2 == 0 ? new Position(now, 12 * along, 1 + i % 7) : new Position(now, 1 + i % 11, 8 * along);
+            report(phones, "driver-" + i, position);
+        }
+        if (step % 6 == 0) {
             inTunnel.forEach(Runnable::run);
             inTunnel.clear();
         }
-        // Every 20 seconds a concert ends in another part of the city.
-        var concert = List.of(new Position(now, 2, 2), new Position(now, 8, 2), new Position(now, 8, 8))
-                .get(second / 20 % 3);
-        phones.send(REQUESTS, "customer-" + second % 60, concert);
+        if (step % 3 == 0) { // Every 30 seconds a concert ends, in the southwest or the northeast.
+            boolean west = step / 60 % 2 == 0;
+            double x = (west ? 2.5 : 9.5) + random.nextDouble(-1, 1);
+            double y = (west ? 2.3 : 5.7) + random.nextDouble(-1, 1);
+            send(phones, REQUESTS, "customer-" + step, new Position(now, x, y));
+        }
+    }
+
+    /** One position in ten is delayed by a tunnel, and one in ten is sent twice. */
+    private void report(Producer<String, Position> phones, String driver, Position position) {
+        Runnable message = () -> send(phones, DRIVERS, driver, position);
+        switch (random.nextInt(10)) {
+            case 0 -> inTunnel.add(message);
+            case 1 -> List.of(message, message).forEach(Runnable::run);
+            default -> message.run();
+        }
+    }
+
+    /** Does not wait for the result. The producer has already retried a send that fails, so it is only reported. */
+    private void send(Producer<String, Position> phones, String topic, String id, Position position) {
+        phones.send(topic, id, position).whenComplete((written, failure) -> {
+            (failure == null ? acknowledged : failed).incrementAndGet();
+            if (failure != null) {
+                System.err.println("a position of " + id + " failed: " + failure.getMessage());
+            }
+        });
     }
 }

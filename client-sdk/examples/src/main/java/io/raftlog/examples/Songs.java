@@ -2,26 +2,31 @@ package io.raftlog.examples;
 
 import static org.apache.kafka.streams.CloseOptions.GroupMembershipOperation.LEAVE_GROUP;
 
+import io.raftlog.examples.support.Cluster;
+import io.raftlog.examples.support.Json;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.Serde;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.kafka.streams.CloseOptions;
 import org.apache.kafka.streams.KafkaStreams;
+import org.apache.kafka.streams.KeyValue;
 import org.apache.kafka.streams.StoreQueryParameters;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.errors.InvalidStateStoreException;
+import org.apache.kafka.streams.kstream.Consumed;
+import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.Materialized;
-import org.apache.kafka.streams.state.BuiltInDslStoreSuppliers;
+import org.apache.kafka.streams.state.BuiltInDslStoreSuppliers.InMemoryDslStoreSuppliers;
 import org.apache.kafka.streams.state.QueryableStoreTypes;
 
 /**
@@ -34,54 +39,55 @@ public final class Songs {
 
     private static final List<String> ARTISTS = List.of("nina", "otis", "lola");
     private static final List<String> TITLES = List.of(
-            "Rain", "Harbour", "Amber", "Lantern", "Gravel", "Sunday", "Copper", "Motor", "Neon", "Tiger", "Sugar",
+            "Rain", "24/7", "Amber", "Lantern", "Gravel", "Sunday", "Copper", "Motor", "Neon", "Tiger", "Go, Go",
             "Moon");
     private static final List<String> LISTENERS = List.of("ann", "bob", "eve", "joe", "kim", "leo", "mia");
 
-    /** How often a song was played, by one listener or by all. */
-    private record Count(String artist, String song, long plays) {
-        @Override
-        public String toString() {
-            return song + " " + plays;
-        }
+    record Song(String artist, String title) {
+        static final Serde<Song> JSON = Json.kafkaSerde(Song.class);
+    }
+
+    record Play(String listener, String songId) {
+        static final Serde<Play> JSON = Json.kafkaSerde(Play.class);
+    }
+
+    /** A play after the join with the catalogue. */
+    record Heard(String listener, Song song) {
+        static final Serde<Heard> JSON = Json.kafkaSerde(Heard.class);
     }
 
     private Songs() {}
 
     public static void main(String[] args) throws Exception {
-        String cluster = args.length > 0 ? args[0] : "127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094";
-        try (var admin = Admin.create(Map.of("bootstrap.servers", cluster))) {
-            if (!admin.listTopics().names().get().contains(PLAYS)) {
-                // A compacted topic keeps the latest record of each key forever, so it can serve as a table from song
-                // to artist.
-                var table = new NewTopic(CATALOGUE, Optional.of(1), Optional.empty())
-                        .configs(Map.of("cleanup.policy", "compact"));
-                var stream = new NewTopic(PLAYS, Optional.of(3), Optional.empty());
-                admin.createTopics(List.of(table, stream)).all().get();
+        // A compacted topic keeps the latest record of each key forever, so it can serve as a table of the songs.
+        String servers = Cluster.kafkaServers(
+                args,
+                new NewTopic(CATALOGUE, Optional.of(1), Optional.empty()).configs(Map.of("cleanup.policy", "compact")),
+                new NewTopic(PLAYS, Optional.of(3), Optional.empty()));
+        Map<String, Object> config = Map.of("bootstrap.servers", servers);
+        try (var label = new KafkaProducer<>(config, new StringSerializer(), Song.JSON.serializer())) {
+            for (int i = 0; i < TITLES.size(); i++) {
+                var song = new Song(ARTISTS.get(i % ARTISTS.size()), TITLES.get(i));
+                label.send(new ProducerRecord<>(CATALOGUE, "song-" + i, song)).get();
             }
         }
-        var producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", cluster), new StringSerializer(), new StringSerializer());
-        for (int i = 0; i < TITLES.size(); i++) {
-            producer.send(new ProducerRecord<>(CATALOGUE, TITLES.get(i), ARTISTS.get(i % ARTISTS.size())));
-        }
-        producer.flush();
 
-        var streams = charts(cluster);
-        streams.start();
-        // On Ctrl-C the program leaves its group, so that the next run need not wait for the session timeout.
-        Runtime.getRuntime()
-                .addShutdownHook(new Thread(() -> streams.close(CloseOptions.groupMembershipOperation(LEAVE_GROUP))));
-        for (int second = 0; ; second++) {
-            listen(producer);
-            try {
-                if (streams.state() == KafkaStreams.State.RUNNING) {
-                    show(streams, ARTISTS.get(second % ARTISTS.size()), LISTENERS.get(second % LISTENERS.size()));
-                } else {
-                    System.out.println("starting: the counts of earlier runs come back from the log");
+        System.out.println("Kafka Streams is starting");
+        try (var streams = charts(servers);
+                var player = new KafkaProducer<>(config, new StringSerializer(), Play.JSON.serializer())) {
+            streams.start();
+            // On Ctrl-C the program leaves its group, so that the next run need not wait for the session timeout.
+            var leave = CloseOptions.groupMembershipOperation(LEAVE_GROUP);
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> streams.close(leave)));
+            for (int second = 0; !streams.state().hasStartedOrFinishedShuttingDown(); second++) {
+                listen(player);
+                try {
+                    if (streams.state() == KafkaStreams.State.RUNNING) {
+                        show(streams, ARTISTS.get(second % ARTISTS.size()), LISTENERS.get(second % LISTENERS.size()));
+                    }
+                } catch (InvalidStateStoreException e) {
+                    System.out.println("the counts are not available: " + e.getMessage());
                 }
-            } catch (InvalidStateStoreException e) {
-                System.out.println("counts not available yet: " + e.getMessage());
             }
         }
     }
@@ -90,68 +96,70 @@ public final class Songs {
      * Builds the topology. Both tables of counts are kept in memory and backed by changelog topics, from which a new
      * instance on any machine restores them.
      */
-    private static KafkaStreams charts(String cluster) {
+    private static KafkaStreams charts(String servers) {
         var builder = new StreamsBuilder();
-        var catalogue = builder.<String, String>globalTable(CATALOGUE);
-        var plays = builder.<String, String>stream(PLAYS) // listener -> song
-                .join(catalogue, (listener, song) -> song, (song, artist) -> artist + "/" + song);
-        plays.groupBy((listener, song) -> "all/" + song).count(Materialized.as("by-all"));
-        plays.groupBy((listener, song) -> listener + "/" + song).count(Materialized.as("by-listener"));
+        var catalogue = builder.globalTable(CATALOGUE, Consumed.with(Serdes.String(), Song.JSON));
+        var plays = builder.stream(PLAYS, Consumed.with(Serdes.String(), Play.JSON))
+                .join(catalogue, (key, play) -> play.songId, (play, song) -> new Heard(play.listener, song));
+        plays.groupBy((key, heard) -> heard.song, Grouped.with(Song.JSON, Heard.JSON))
+                .count(Materialized.as("by-song"));
+        plays.groupBy((key, heard) -> heard, Grouped.with(Heard.JSON, Heard.JSON))
+                .count(Materialized.as("by-listener"));
 
         return new KafkaStreams(
                 builder.build(),
                 new StreamsConfig(Map.of(
-                        "application.id", "charts",
-                        "bootstrap.servers", cluster,
-                        "default.key.serde", Serdes.StringSerde.class,
-                        "default.value.serde", Serdes.StringSerde.class,
-                        "dsl.store.suppliers.class", BuiltInDslStoreSuppliers.InMemoryDslStoreSuppliers.class)));
+                        "application.id",
+                        "charts",
+                        "bootstrap.servers",
+                        servers,
+                        "dsl.store.suppliers.class",
+                        InMemoryDslStoreSuppliers.class)));
     }
 
     private static void show(KafkaStreams streams, String artist, String listener) {
-        var all = counts(streams, "by-all", "all/");
-        var heard = counts(streams, "by-listener", listener + "/");
-        System.out.printf(
-                "%6d plays   top of %s: %-36s",
-                all.stream().mapToLong(Count::plays).sum(),
-                artist,
-                all.stream()
-                        .filter(count -> count.artist.equals(artist))
-                        .limit(3)
-                        .toList());
-        if (!heard.isEmpty()) {
-            String favourite = heard.get(0).artist;
-            var known = heard.stream().map(Count::song).toList();
-            all.stream()
-                    .filter(count -> count.artist.equals(favourite) && !known.contains(count.song))
-                    .findFirst()
-                    .ifPresent(next -> System.out.printf("%s likes %s: try %s", listener, favourite, next.song));
-        }
-        System.out.println();
+        var charts = Songs.<Song>counts(streams, "by-song");
+        var top = charts.stream()
+                .filter(count -> count.key.artist.equals(artist))
+                .limit(3)
+                .map(count -> count.key.title + " (" + count.value + ")");
+        var known = Songs.<Heard>counts(streams, "by-listener").stream()
+                .filter(count -> count.key.listener.equals(listener))
+                .map(count -> count.key.song)
+                .toList();
+        String advice = charts.stream()
+                .map(count -> count.key)
+                .filter(song -> !known.isEmpty() && song.artist.equals(known.get(0).artist) && !known.contains(song))
+                .findFirst()
+                .map(song -> listener + " likes " + song.artist + ": try " + song.title)
+                .orElse("");
+        long plays = charts.stream().mapToLong(count -> count.value).sum();
+        System.out.printf("%6d plays   top of %s: %-46s%s%n", plays, artist, String.join("  ", top.toList()), advice);
     }
 
-    /** The counts whose keys begin with the prefix, the most played song first. */
-    private static List<Count> counts(KafkaStreams streams, String table, String prefix) {
-        var store = streams.store(
-                StoreQueryParameters.fromNameAndType(table, QueryableStoreTypes.<String, Long>keyValueStore()));
-        var counts = new ArrayList<Count>();
-        try (var found = store.prefixScan(prefix, new StringSerializer())) {
-            found.forEachRemaining(entry -> {
-                String[] part = entry.key.split("/"); // "ann/nina/Rain"
-                counts.add(new Count(part[1], part[2], entry.value));
-            });
+    /** Returns the counts of a table, the highest first. */
+    private static <K> List<KeyValue<K, Long>> counts(KafkaStreams streams, String table) {
+        var query = StoreQueryParameters.fromNameAndType(table, QueryableStoreTypes.<K, Long>keyValueStore());
+        var counts = new ArrayList<KeyValue<K, Long>>();
+        try (var all = streams.store(query).all()) {
+            all.forEachRemaining(counts::add);
         }
-        counts.sort(Comparator.comparing(Count::plays).reversed());
+        counts.sort(Comparator.comparingLong(count -> -count.value));
         return counts;
     }
 
     /** Simulates one second of listening. Each listener has favourites, and never plays some songs. */
-    private static void listen(KafkaProducer<String, String> producer) throws InterruptedException {
+    private static void listen(KafkaProducer<String, Play> player) throws InterruptedException {
         var random = new Random();
         for (int i = 0; i < 20; i++) {
             int listener = random.nextInt(LISTENERS.size());
             int song = (int) (TITLES.size() * 0.7 * Math.pow(random.nextDouble(), 2)) + listener;
-            producer.send(new ProducerRecord<>(PLAYS, LISTENERS.get(listener), TITLES.get(song % TITLES.size())));
+            var play = new Play(LISTENERS.get(listener), "song-" + song % TITLES.size());
+            player.send(new ProducerRecord<>(PLAYS, play.listener, play), (written, failure) -> {
+                if (failure != null) { // The producer has already retried for two minutes.
+                    System.err.println("a play failed: " + failure.getMessage());
+                }
+            });
             Thread.sleep(50);
         }
     }

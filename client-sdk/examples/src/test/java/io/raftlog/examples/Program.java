@@ -18,11 +18,13 @@ final class Program implements AutoCloseable {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
 
     private final Process process;
+    private final Thread reader;
     private final List<String> printed = new CopyOnWriteArrayList<>();
 
     private Program(Process process) {
         this.process = process;
-        new Thread(() -> process.inputReader(UTF_8).lines().forEach(printed::add), "printed").start();
+        reader = new Thread(() -> process.inputReader(UTF_8).lines().forEach(printed::add), "printed");
+        reader.start();
     }
 
     static Program start(String... nameAndArguments) throws IOException {
@@ -58,22 +60,25 @@ final class Program implements AutoCloseable {
                 .orElseThrow();
     }
 
-    void awaitEnd() throws InterruptedException {
+    /** Waits until the program has ended with this exit status, and all its output is read. */
+    void awaitEnd(int status) throws InterruptedException {
         assertThat(process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS))
                 .as("ends: %s", printed)
                 .isTrue();
-        assertThat(process.exitValue()).as("%s", printed).isZero();
+        reader.join(DEADLINE.toMillis());
+        assertThat(process.exitValue()).as("%s", printed).isEqualTo(status);
     }
 
     /** Stops the program with a signal, so that its shutdown hooks run as they do on Ctrl-C. */
     @Override
     public void close() {
-        process.destroy();
+        process.toHandle().destroy(); // Unlike Process.destroy, this leaves the output open for the last lines.
         try {
             if (!process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS)) {
                 process.destroyForcibly();
                 throw new AssertionError("does not end: " + printed);
             }
+            reader.join(DEADLINE.toMillis());
         } catch (InterruptedException e) {
             process.destroyForcibly();
             Thread.currentThread().interrupt();

@@ -2,10 +2,13 @@ package io.raftlog.examples;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.examples.Rides.District;
 import io.raftlog.examples.Rides.LatestPositions;
 import io.raftlog.examples.Rides.Position;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -27,8 +30,8 @@ class RidesProperties {
         var drivers = new LatestPositions();
         arriving.forEach(position -> drivers.add("dora", position));
 
-        assertThat(drivers.of("dora")).isEqualTo(newest);
-        assertThat(drivers.in("southwest", count)).isEqualTo(1);
+        assertThat(drivers.at(count)).isEqualTo(Map.of("dora", newest));
+        assertThat(drivers.ignored()).isBetween((long) count, 2L * count - 1);
     }
 
     @Property
@@ -36,6 +39,24 @@ class RidesProperties {
         var drivers = new LatestPositions();
         drivers.add("dora", new Position(1_000_000, 1, 1));
 
-        assertThat(drivers.in("southwest", 1_000_000 + ageMs)).isEqualTo(ageMs < 30_000 ? 1 : 0);
+        assertThat(drivers.at(1_000_000 + ageMs)).hasSize(ageMs < 30_000 ? 1 : 0);
+    }
+
+    @Property
+    void thePriceIsTheRequestsOfADistrictPerDriverAndAtLeastOne(
+            @ForAll @IntRange(max = 20) int requests, @ForAll @IntRange(max = 20) int drivers) {
+        var district = District.of("southwest", southwest(requests), southwest(drivers));
+
+        assertThat(district.price()).isEqualTo(requests <= drivers ? 1 : requests / (double) Math.max(1, drivers));
+    }
+
+    /** Returns that many positions in the southwest, and one in each other district. */
+    private static Map<String, Position> southwest(int count) {
+        var positions = new HashMap<>(
+                Map.of("nw", new Position(0, 1, 7), "ne", new Position(0, 11, 7), "se", new Position(0, 11, 1)));
+        for (int i = 0; i < count; i++) {
+            positions.put("sw-" + i, new Position(0, 1, 1));
+        }
+        return positions;
     }
 }
