@@ -57,6 +57,16 @@ public final class Analytics {
 
     record Change(long atMs, int node, boolean up) {}
 
+    /** What the page shows. */
+    record State(
+            long nowMs,
+            String streams,
+            List<Count> counts,
+            List<Node> nodes,
+            List<Change> changes,
+            long acknowledged,
+            long failed) {}
+
     private final Map<Integer, Node> nodes = new ConcurrentSkipListMap<>();
     private final List<Change> changes = new CopyOnWriteArrayList<>();
     private final AtomicLong acknowledged = new AtomicLong();
@@ -141,8 +151,7 @@ public final class Analytics {
         }
     }
 
-    /** Returns what the page shows. */
-    private Map<String, Object> state() {
+    private State state() {
         var now = Instant.now();
         var counts = new ArrayList<Count>();
         if (streams.state() == KafkaStreams.State.RUNNING) {
@@ -153,14 +162,9 @@ public final class Analytics {
             }
         }
         changes.removeIf(change -> change.atMs < now.minus(SHOWN).toEpochMilli());
-        return Map.of(
-                "nowMs", now.toEpochMilli(),
-                "streams", streams.state(),
-                "counts", counts,
-                "nodes", clusterResponds ? nodes.values() : List.of(),
-                "changes", changes,
-                "acknowledged", acknowledged.get(),
-                "failed", failed.get());
+        List<Node> known = clusterResponds ? List.copyOf(nodes.values()) : List.of();
+        return new State(
+                now.toEpochMilli(), streams.state().name(), counts, known, changes, acknowledged.get(), failed.get());
     }
 
     /** Simulates the web site until Kafka Streams stops. The visitors come in waves, and prefer some pages. */

@@ -79,12 +79,23 @@ public final class Rides {
         }
     }
 
+    /** What the page shows. */
+    record State(
+            Map<String, Position> drivers,
+            Map<String, Position> requests,
+            List<District> districts,
+            long acknowledged,
+            long failed,
+            long ignored,
+            String lastWritten) {}
+
     private final LatestPositions drivers = new LatestPositions();
     private final LatestPositions requests = new LatestPositions();
     private final AtomicLong acknowledged = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
     private final List<Runnable> inTunnel = new ArrayList<>();
     private final Random random = new Random();
+    private volatile String lastWritten = "nothing";
 
     private Rides() {}
 
@@ -126,27 +137,14 @@ public final class Rides {
         }
     }
 
-    /** Returns what the page shows. */
-    private Map<String, Object> state() {
+    private State state() {
         long now = System.currentTimeMillis();
         var driving = drivers.at(now);
         var waiting = requests.at(now);
         var districts = DISTRICTS.stream()
                 .map(name -> District.of(name, waiting, driving))
                 .toList();
-        return Map.of(
-                "drivers",
-                driving,
-                "requests",
-                waiting,
-                "districts",
-                districts,
-                "acknowledged",
-                acknowledged.get(),
-                "failed",
-                failed.get(),
-                "ignored",
-                drivers.ignored());
+        return new State(driving, waiting, districts, acknowledged.get(), failed.get(), drivers.ignored(), lastWritten);
     }
 
     /** Simulates half a second of a city of 12 by 8 kilometres, whose streets are a kilometre apart. */
@@ -185,8 +183,11 @@ public final class Rides {
     /** Does not wait for the result. The producer has already retried a send that fails, so it is only reported. */
     private void send(Producer<String, Position> phones, String topic, String id, Position position) {
         phones.send(topic, id, position).whenComplete((written, failure) -> {
-            (failure == null ? acknowledged : failed).incrementAndGet();
-            if (failure != null) {
+            if (failure == null) {
+                acknowledged.incrementAndGet();
+                lastWritten = written.toString();
+            } else {
+                failed.incrementAndGet();
                 System.err.println("a position of " + id + " failed: " + failure.getMessage());
             }
         });
