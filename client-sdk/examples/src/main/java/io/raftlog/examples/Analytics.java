@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.Random;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -27,7 +28,6 @@ import org.apache.kafka.streams.CloseOptions;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StoreQueryParameters;
 import org.apache.kafka.streams.StreamsBuilder;
-import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.errors.LogAndContinueExceptionHandler;
 import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Grouped;
@@ -82,17 +82,12 @@ public final class Analytics {
                 // A visit that is delayed, for example by a failover, still counts in its window.
                 .windowedBy(TimeWindows.ofSizeAndGrace(WINDOW, SHOWN))
                 .count(Materialized.as(COUNTS));
-        streams = new KafkaStreams(
-                builder.build(),
-                new StreamsConfig(Map.of(
-                        "application.id",
-                        "analytics",
-                        "bootstrap.servers",
-                        servers,
-                        "deserialization.exception.handler",
-                        LogAndContinueExceptionHandler.class,
-                        "dsl.store.suppliers.class",
-                        InMemoryDslStoreSuppliers.class)));
+        var config = new Properties();
+        config.put("application.id", "analytics");
+        config.put("bootstrap.servers", servers);
+        config.put("dsl.store.suppliers.class", InMemoryDslStoreSuppliers.class);
+        config.put("deserialization.exception.handler", LogAndContinueExceptionHandler.class);
+        streams = new KafkaStreams(builder.build(), config);
     }
 
     public static void main(String[] args) throws Exception {
@@ -173,9 +168,9 @@ public final class Analytics {
         var countries = List.of("DE", "US", "IN", "BR", "JP", "FR");
         var random = new Random();
         while (!streams.state().hasStartedOrFinishedShuttingDown()) {
-            var visit =
-                    new Visit(pages.get((int) (pages.size() * Math.pow(random.nextDouble(), 2))), countries.get((int)
-                            (countries.size() * Math.pow(random.nextDouble(), 1.5))));
+            String page = pages.get((int) (pages.size() * Math.pow(random.nextDouble(), 2)));
+            String country = countries.get((int) (countries.size() * Math.pow(random.nextDouble(), 1.5)));
+            var visit = new Visit(page, country);
             site.send(new ProducerRecord<>(VISITS, "visitor-" + random.nextInt(1000), visit), (written, failure) -> {
                 (failure == null ? acknowledged : failed).incrementAndGet();
                 if (failure != null) { // The producer has already retried for two minutes.

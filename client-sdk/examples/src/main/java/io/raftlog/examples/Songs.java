@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.Random;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -21,8 +22,8 @@ import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.KeyValue;
 import org.apache.kafka.streams.StoreQueryParameters;
 import org.apache.kafka.streams.StreamsBuilder;
-import org.apache.kafka.streams.StreamsConfig;
 import org.apache.kafka.streams.errors.InvalidStateStoreException;
+import org.apache.kafka.streams.errors.LogAndContinueExceptionHandler;
 import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Grouped;
 import org.apache.kafka.streams.kstream.Materialized;
@@ -106,15 +107,12 @@ public final class Songs {
         plays.groupBy((key, heard) -> heard, Grouped.with(Heard.JSON, Heard.JSON))
                 .count(Materialized.as("by-listener"));
 
-        return new KafkaStreams(
-                builder.build(),
-                new StreamsConfig(Map.of(
-                        "application.id",
-                        "charts",
-                        "bootstrap.servers",
-                        servers,
-                        "dsl.store.suppliers.class",
-                        InMemoryDslStoreSuppliers.class)));
+        var config = new Properties();
+        config.put("application.id", "charts");
+        config.put("bootstrap.servers", servers);
+        config.put("dsl.store.suppliers.class", InMemoryDslStoreSuppliers.class);
+        config.put("deserialization.exception.handler", LogAndContinueExceptionHandler.class);
+        return new KafkaStreams(builder.build(), config);
     }
 
     private static void show(KafkaStreams streams, String artist, String listener) {
