@@ -11,7 +11,7 @@ x-node: &node
   healthcheck:
     test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:9480/health/ready"]
     interval: 5s
-    start_period: 2m
+    start_period: 5m
 
 x-environment: &environment
   RAFTLOG_CLUSTER_ID: compose
