@@ -62,7 +62,10 @@
   </form>
   @if(view.user().account().isPresent())
     <div class="row">
-      <form method="post" action="${Links.to("users", name, "password")}"><button>Replace the password</button></form>
+      <form class="row grow" method="post" action="${Links.to("users", name, "password")}">
+        <button>Replace the password</button>
+        <label><input type="checkbox" name="disconnect"> and end its sessions</label>
+      </form>
       <form method="post" action="${Links.to("users", name, "delete")}"><button class="danger">Delete the user</button></form>
     </div>
   @endif

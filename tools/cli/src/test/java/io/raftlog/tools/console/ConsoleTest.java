@@ -21,9 +21,12 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -155,7 +158,25 @@ class ConsoleTest {
                         .statusCode())
                 .isEqualTo(400);
         var tooLarge = HttpRequest.BodyPublishers.ofByteArray(new byte[WebServer.MAX_BODY_BYTES + 1]);
-        assertThat(send(console.request("/users").POST(tooLarge)).statusCode()).isEqualTo(413);
+        assertThat(send(console.request("/api/nothing").POST(tooLarge)).statusCode())
+                .isEqualTo(413);
+    }
+
+    @Test
+    void aRequestCannotMultiplyItsSize() throws Exception {
+        String manyNames = IntStream.range(0, 20_000).mapToObj(i -> "a" + i).collect(Collectors.joining("&"));
+        byte[] invalid = new byte[200_000];
+        Arrays.fill(invalid, (byte) 0xff);
+
+        assertThat(send(console.request("/users").POST(HttpRequest.BodyPublishers.ofString(manyNames)))
+                        .body())
+                .contains("more than 5000 parameters");
+        assertThat(send(console.request("/topics").method("GET", HttpRequest.BodyPublishers.ofByteArray(invalid)))
+                        .statusCode())
+                .isEqualTo(200);
+        assertThat(console.get("/topics?x=" + "%FF".repeat(30_000)).body())
+                .contains("too long")
+                .hasSizeLessThan(200_000);
     }
 
     private static String get(String path, String host) throws IOException {

@@ -8,6 +8,7 @@ import io.raftlog.client.Tls;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.console.Console;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.WebServer;
@@ -32,6 +33,17 @@ final class NodeConsole {
             return null;
         }
         NodeConfig.Console console = config.console().get();
+        boolean listenerIsSecured = config.addresses().clients().get(0).secured();
+        if (node.keyManager().isPresent()
+                && !listenerIsSecured
+                && !console.listen().isLoopback()) {
+            throw CommandFailure.of(
+                            ErrorCode.CONFIG_BROKEN,
+                            "the console uses the first listener of listen, which has no logins, and would open it to everybody who reaches "
+                                    + console.listen(),
+                            "put a secured listener first, or set console.listen to a loopback address")
+                    .withExitCode(ExitCode.DO_NOT_RESTART);
+        }
         Set<String> hosts = new HashSet<>(config.hosts());
         hosts.addAll(console.hosts());
         var settings = new WebServer.Settings(
@@ -43,8 +55,7 @@ final class NodeConsole {
                         ? null
                         : node.keyManager().map(NodeConsole::tls).orElse(null),
                 // In the mode open, other nodes may have no keys yet.
-                () -> node.securityMode() != SecurityMode.OPEN
-                        && config.addresses().clients().get(0).secured(),
+                () -> node.securityMode() != SecurityMode.OPEN && listenerIsSecured,
                 () -> cluster(node, config));
         try {
             return new WebServer(settings, Console.sections(), RaftlogClient::connect);

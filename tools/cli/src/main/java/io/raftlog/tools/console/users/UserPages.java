@@ -151,13 +151,24 @@ public final class UserPages {
 
     private static Response resetPassword(Request request) throws Exception {
         String name = request.path("user");
+        boolean disconnects = !request.param("disconnect").isEmpty();
         if (request.mode() == ChangeMode.DRY_RUN) {
-            String summary = "Replace the password of " + name + " with a generated one. Open connections stay open.";
+            String summary = "Replace the password of " + name + " with a generated one. "
+                    + (disconnects ? "Its sessions end." : "Its open connections and sessions go on.");
             return Plan.of(request, summary, Links.to("users", name))
-                    .page("Replace a password", command(List.of("user", "password"), name));
+                    .page(
+                            "Replace a password",
+                            command(
+                                    disconnects
+                                            ? List.of("user", "password", "--disconnect")
+                                            : List.of("user", "password"),
+                                    name));
         }
         String password = UserCommand.generatePassword();
-        request.await(security(request).setPassword(name, password));
+        request.await(
+                disconnects
+                        ? security(request).setPasswordAndDisconnect(name, password)
+                        : security(request).setPassword(name, password));
         return passwordPage(name, password);
     }
 

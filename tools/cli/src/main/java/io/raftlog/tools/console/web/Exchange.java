@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.net.httpserver.HttpExchange;
 import gg.jte.ContentType;
 import gg.jte.TemplateEngine;
-import gg.jte.output.StringOutput;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -47,6 +46,7 @@ public final class Exchange {
             Map.of("css", "text/css; charset=utf-8", "js", "text/javascript; charset=utf-8", "svg", "image/svg+xml");
 
     private static final int MAX_WRITE_BYTES = 16 << 10;
+    private static final int MAX_FORM_BYTES = 256 << 10;
     private static final int MAX_MESSAGE_CHARS = 300;
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
@@ -129,11 +129,13 @@ public final class Exchange {
         } else if (path.startsWith("/assets/")) {
             return asset(path.substring("/assets/".length()));
         }
-        byte[] body = http.getRequestBody().readNBytes(WebServer.MAX_BODY_BYTES + 1);
-        if (body.length > WebServer.MAX_BODY_BYTES) {
+        int maxBytes = isApi ? WebServer.MAX_BODY_BYTES : MAX_FORM_BYTES;
+        byte[] body = isGet ? new byte[0] : http.getRequestBody().readNBytes(maxBytes + 1);
+        if (body.length > maxBytes) {
+            String message = "the request is larger than " + (maxBytes >> 10) + " KiB";
             return error(
                     413,
-                    ErrorReport.of(CommandFailure.usage("the request is larger than 1 MiB", "send less at a time")));
+                    ErrorReport.of(CommandFailure.usage(message, "send less at a time, or use the raftlog command")));
         }
         String query = Objects.requireNonNullElse(http.getRequestURI().getRawQuery(), "");
         Map<String, List<String>> parameters = Links.parameters(isApi ? query : query + "&" + new String(body, UTF_8));
@@ -322,14 +324,13 @@ public final class Exchange {
             }
             return new Response.Content(303, "text/plain", new byte[0]).with("Location", redirect.location());
         }
-        var html = new StringOutput();
+        var html = new BoundedHtml();
         if (response instanceof Response.Fragment fragment) {
             TEMPLATES.render(fragment.template(), fragment.view(), html);
         } else {
             TEMPLATES.render("layout.jte", layout((Response.Page) response), html);
         }
-        return new Response.Content(
-                status, "text/html; charset=utf-8", html.toString().getBytes(UTF_8));
+        return new Response.Content(status, "text/html; charset=utf-8", html.toByteArray());
     }
 
     private Layout layout(Response.Page page) {

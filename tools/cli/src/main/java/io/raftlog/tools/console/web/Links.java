@@ -17,6 +17,9 @@ public final class Links {
     /** Precedes a segment that a browser would remove from the path, even if it is percent-encoded. */
     private static final String ESCAPE = "~";
 
+    /** A plan has one for each partition. */
+    private static final int MAX_PARAMETERS = 5_000;
+
     private Links() {}
 
     /** Returns a path such as {@code /groups/a%2Fb}. */
@@ -53,10 +56,14 @@ public final class Links {
                 .toList();
     }
 
-    /** Parses a query or a form. Throws {@link IllegalArgumentException} for a malformed escape. */
+    /** Parses a query or a form. Throws {@link IllegalArgumentException} if it is malformed or has too many parameters. */
     static Map<String, List<String>> parameters(String encoded) {
         Map<String, List<String>> parameters = new LinkedHashMap<>();
-        for (String pair : encoded.split("&")) {
+        String[] pairs = encoded.split("&", MAX_PARAMETERS + 1);
+        if (pairs.length > MAX_PARAMETERS) {
+            throw new IllegalArgumentException("the request has more than " + MAX_PARAMETERS + " parameters");
+        }
+        for (String pair : pairs) {
             if (!pair.isEmpty()) {
                 String[] parts = pair.split("=", 2);
                 parameters

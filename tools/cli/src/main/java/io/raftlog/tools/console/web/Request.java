@@ -25,6 +25,7 @@ import java.util.function.Supplier;
 public final class Request {
     static final String APPLY = "apply";
     static final String CONFIRM = "confirm";
+    private static final int MAX_LINK_CHARS = 2_000;
 
     private final String origin;
     private final String rawPath;
@@ -89,6 +90,10 @@ public final class Request {
             for (String value :
                     List.of(names).contains(parameter.getKey()) ? List.<String>of() : parameter.getValue()) {
                 link = Links.with(link, parameter.getKey(), value);
+                // A list repeats this link in each of its headings.
+                if (link.length() > rawPath.length() + MAX_LINK_CHARS) {
+                    throw CommandFailure.usage("the parameters of this page are too long");
+                }
             }
         }
         return link;

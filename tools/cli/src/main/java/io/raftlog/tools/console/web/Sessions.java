@@ -14,6 +14,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -38,7 +39,7 @@ final class Sessions implements AutoCloseable {
     /** Each session has a client with its threads. */
     static final int MAX_SESSIONS = 32;
 
-    /** A user's further logins end that user's oldest session, and not those of others. */
+    /** A user's further logins end that user's oldest session, and not those of others. The API's sessions count separately. */
     static final int MAX_SESSIONS_PER_USER = 4;
 
     private static final String ANONYMOUS = "anonymous";
@@ -80,12 +81,12 @@ final class Sessions implements AutoCloseable {
         return find(COOKIE + token);
     }
 
-    /** The session of Basic authentication, which later requests with the same password reuse. */
+    /** The session of Basic authentication, which requests with the same password reuse within a minute. So a password that has been replaced stops working. */
     Session withPassword(String user, String password) {
         Credentials.Password login = password(user, password);
         try {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest((salt + user + ":" + password).getBytes(UTF_8));
-            String key = HexFormat.of().formatHex(digest);
+            String key = HexFormat.of().formatHex(digest) + clock.instant().truncatedTo(ChronoUnit.MINUTES);
             return find(key).orElseGet(() -> connect(key, login));
         } catch (NoSuchAlgorithmException e) {
             throw new AssertionError(e);
@@ -130,6 +131,7 @@ final class Sessions implements AutoCloseable {
         List<String> own = entries.entrySet().stream()
                 .filter(entry -> entry.getValue().session().user().equals(session.user()))
                 .map(Map.Entry::getKey)
+                .filter(each -> each.startsWith(COOKIE) == key.startsWith(COOKIE))
                 .toList();
         if (own.size() >= MAX_SESSIONS_PER_USER || entries.size() >= MAX_SESSIONS) {
             String oldest = own.isEmpty() ? entries.keySet().iterator().next() : own.get(0);

@@ -5,6 +5,7 @@ import static io.raftlog.tools.console.TestConsole.send;
 import static io.raftlog.tools.console.TestConsole.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.client.RaftlogClient;
@@ -154,6 +155,25 @@ class SecuredConsoleTest {
                             .statusCode())
                     .isEqualTo(attempt.getValue());
         }
+    }
+
+    @Test
+    void aConsoleDoesNotOpenAListenerWithoutLoginsToOtherMachines() throws Exception {
+        NodeConfig config = NodeConfig.of(Map.of(
+                "cluster.id",
+                "c",
+                "node.id",
+                "1",
+                "data.dir",
+                "d",
+                "cluster.nodes",
+                "1@127.0.0.1:9501",
+                "listener.default.security",
+                "off",
+                "console.listen",
+                "192.0.2.1:9400"));
+
+        assertThatThrownBy(() -> NodeConsole.start(nodes.node(1), config)).hasMessageContaining("has no logins");
     }
 
     @Test

@@ -77,4 +77,17 @@ class SessionsTest {
 
         assertThat(open).hasValue(2);
     }
+
+    @Test
+    void theClusterChecksAnApiPasswordAgainEachMinute() {
+        String browser = sessions.logIn("ann", "password");
+
+        for (int minute = 0; minute < 2 * Sessions.MAX_SESSIONS_PER_USER; minute++) {
+            Session before = sessions.withPassword("ann", "password");
+            now = now.plusSeconds(60);
+            assertThat(sessions.withPassword("ann", "password").watch()).isNotSameAs(before.watch());
+        }
+
+        assertThat(sessions.withCookie(browser)).isPresent();
+    }
 }

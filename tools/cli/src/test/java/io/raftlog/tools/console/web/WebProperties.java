@@ -1,6 +1,7 @@
 package io.raftlog.tools.console.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.net.URI;
 import java.time.Duration;
@@ -8,12 +9,24 @@ import java.time.Instant;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.DoubleRange;
 
 class WebProperties {
+    @Example
+    void aPageThatIsTooLargeIsRefusedAndNotCut() {
+        var html = new BoundedHtml();
+        html.writeContent("ä".repeat(BoundedHtml.MAX_BYTES / 2));
+        assertThat(html.toByteArray()).hasSize(BoundedHtml.MAX_BYTES);
+
+        html.writeContent("x");
+
+        assertThatThrownBy(html::toByteArray).hasMessageContaining("larger than 4 MiB");
+    }
+
     @Provide
     Arbitrary<String> names() {
         return Arbitraries.strings().withChars("a./~%+ ?#&=2Eä\\\n").ofMaxLength(4);
