@@ -119,10 +119,9 @@ class ConsoleTest {
                 List.of("Sec-Fetch-Site", "cross-site"),
                 List.of("Origin", "http://127.0.0.1:1"),
                 List.of("Origin", "null"));
-        for (Route route : routes().stream()
-                .filter(route -> route.access() == Access.CHANGE)
-                .toList()) {
-            assertThat(route.method()).isEqualTo("POST");
+        for (Route route :
+                routes().stream().filter(route -> !route.method().equals("GET")).toList()) {
+            assertThat(route.access()).isEqualTo(Access.CHANGE);
             for (List<String> header : foreign) {
                 HttpResponse<String> response =
                         send(request(Access.CHANGE, route, EXISTING, "x").header(header.get(0), header.get(1)));
