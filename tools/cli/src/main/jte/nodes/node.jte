@@ -38,8 +38,8 @@
     </section>
     <section class="card">
       <h2>Peers <span class="muted">as this node sees them</span></h2>
-      @if(status == null || status.peers().isEmpty())
-        <p class="muted">${status == null ? "Unknown." : "The cluster has no other node."}</p>
+      @if(status == null || node.node().silent() || status.peers().isEmpty())
+        <p class="muted">${node.node().silent() ? "Unknown while the node is silent." : "The cluster has no other node."}</p>
       @else
         <div class="scroll peers"><table>
           <thead><tr><th>Node</th><th>State</th><th class="num">Last heartbeat</th></tr></thead>

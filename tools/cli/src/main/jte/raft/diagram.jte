@@ -26,8 +26,7 @@
           <g class="trouble ${node.silent() ? "bad" : "warn"}"><rect x="-46" y="${r - 9}" width="92" height="20" rx="10"/><text y="${r + 5}">${node.trouble()}</text></g>
         @endif
         @if(diagram.isCircle())
-          !{String caption = java.util.stream.Stream.of(node.rack(), picture.leadsMetadata(node) ? "metadata leader" : "").filter(part -> !part.isEmpty()).collect(java.util.stream.Collectors.joining(" · "));}
-          <text class="caption" y="${side * (r + 23) + 4}">${caption}</text>
+          <text class="caption" y="${side * (r + 23) + 4}">${node.rack()}@if(picture.leadsMetadata(node))${node.rack().isEmpty() ? "" : " · "}metadata leader@endif</text>
         @endif
       </g>
     </a>

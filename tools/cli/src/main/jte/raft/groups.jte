@@ -4,17 +4,21 @@
 @import io.raftlog.tools.console.raft.*
 @import io.raftlog.tools.console.web.Links
 @import java.util.List
+@import java.util.stream.IntStream
 @param RaftPicture picture
 @param List<GroupRow> rows
 <%-- A row for each group and a column for each node. With many nodes, a row lists only its own. --%>
-!{List<RaftPicture.Node> nodes = picture.nodes(); boolean columns = nodes.size() <= 8;}
+!{List<RaftPicture.Node> nodes = picture.nodes(); boolean columns = nodes.size() <= 7;}
 <div class="scroll"><table class="raft-groups">
   <thead>
+    @if(columns && !picture.racks().isEmpty())
+      <tr><td colspan="2"></td>@for(var rack : picture.racks().entrySet())<th class="rack" colspan="${rack.getValue()}"><span>${rack.getKey().isEmpty() ? "no rack" : rack.getKey()}</span></th>@endfor<td colspan="3"></td></tr>
+    @endif
     <tr>
       <th>Group</th><th class="num">Term</th>
       @if(columns)
         @for(RaftPicture.Node node : nodes)
-          <th class="node ${RaftPicture.hue(node.id())}${node.silent() ? " silent" : ""}"><a href="${Links.to("nodes", node.id())}">node ${node.id()}</a>@if(!node.rack().isEmpty())<small>${node.rack()}</small>@endif</th>
+          <th class="node ${RaftPicture.hue(node.id())}${node.silent() ? " silent" : ""}"><a href="${Links.to("nodes", node.id())}">node ${node.id()}</a></th>
         @endfor
       @else
         <th>Replicas</th>
@@ -37,7 +41,7 @@
         </th>
         <td class="num">${row.isSingle() && row.worst().term() > 0 ? Units.count(row.worst().term()) : "–"}</td>
         @if(columns)
-          !{int[] used = java.util.stream.IntStream.range(0, nodes.size()).filter(i -> cells.containsKey(nodes.get(i).id())).toArray();}
+          !{int[] used = IntStream.range(0, nodes.size()).filter(i -> cells.containsKey(nodes.get(i).id())).toArray();}
           @for(int i = 0; i < nodes.size(); i++)
             !{RaftPicture.Node node = nodes.get(i); int first = used.length == 0 ? -1 : used[0]; int last = used.length == 0 ? -1 : used[used.length - 1];}
             <td class="node ${RaftPicture.hue(node.id())}${node.silent() ? " silent" : ""}${i > first && i <= last ? " from-left" : ""}${i >= first && i < last ? " to-right" : ""}">
@@ -61,7 +65,7 @@
           @if(election == null)
             <span class="muted">–</span>
           @else
-            <span class="${ElectionWave.tone(election.cause())}">${RaftGroup.words(election.cause())}</span>@if(election.formerLeader().isPresent()) from node ${election.formerLeader().getAsInt()}@endif<span class="muted">, ${picture.ago(election.time())}</span>
+            <span class="${ElectionWave.tone(election.cause())}">${RaftGroup.words(election.cause())}</span>@if(election.formerLeader().orElse(election.leader()) != election.leader()) from node ${election.formerLeader().getAsInt()}@endif<span class="muted">, ${picture.ago(election.time())}</span>
           @endif
         </td>
       </tr>

@@ -5,6 +5,9 @@
 !{RaftPicture picture = view.picture(); int all = picture.groups().size(); long led = picture.betterThan(Condition.NO_LEADER); long whole = picture.betterThan(Condition.UNDER_REPLICATED); ElectionWave failover = picture.lastFailover().orElse(null);}
 @if(view.topic().isEmpty())
   <div id="raft" class="stack" hx-swap-oob="morph">
+    @if(picture.nodes().stream().allMatch(RaftPicture.Node::silent))
+      <div class="callout bad"><p><strong>No node responds to the console.</strong> The groups may have leaders that it cannot see.</p></div>
+    @endif
     <dl class="stats raft-stats">
       <div><dt>Groups with a leader</dt><dd class="${led < all ? "bad" : null}">${Units.count(led)} <small>of ${Units.count(all)}</small></dd></div>
       <div><dt>With all their replicas</dt><dd class="${whole < all ? "warn" : null}">${Units.count(whole)} <small>of ${Units.count(all)}</small></dd></div>

@@ -1,3 +1,4 @@
+@import io.raftlog.tools.Units
 @import io.raftlog.tools.console.raft.*
 @param RaftPicture picture
 <%-- The nodes and the recent elections. Put it inside an element that the page refreshes. --%>
@@ -13,7 +14,7 @@
       @for(ElectionWave wave : picture.waves().stream().limit(4).toList())
         <li>
           @template.raft.cause(wave.cause())
-          <span><strong>${wave.groups()}</strong> ${wave.route()}@if(wave.silence().isPresent()) · <strong>${io.raftlog.tools.Units.duration(wave.silence().get())}</strong> after its last heartbeat@endif</span>
+          <span><strong>${wave.groups()}</strong> ${wave.route()}@if(wave.silence().isPresent()) · <strong>${Units.duration(wave.silence().get())}</strong> after its last heartbeat@endif</span>
           <time class="muted" datetime="${wave.time().toString()}" title="${wave.time().toString()}">${picture.ago(wave.time())}</time>
         </li>
       @else

@@ -1,3 +1,4 @@
+@import io.raftlog.client.admin.Election
 @import io.raftlog.tools.cli.cluster.RaftGroup
 @import io.raftlog.tools.console.raft.*
 @param RaftPicture picture
@@ -29,7 +30,7 @@
         @endfor
         @for(var winner : wave.winners().entrySet())
           !{int y = timeline.y(winner.getKey()).orElse(-1); int half = winner.getValue() > 99 ? 14 : 10;}
-          @if(y >= 0 && wave.flows().isEmpty())
+          @if(y >= 0 && wave.cause() == Election.Cause.STARTUP)
             <circle class="${RaftPicture.hue(winner.getKey())} first" cy="${y}" r="4.5"/>
           @elseif(y >= 0)
             <rect x="${-half}" y="${y - 10}" width="${2 * half}" height="20" rx="10"/>

@@ -82,6 +82,7 @@ public record ElectionWave(List<Election> elections, boolean partial) {
     public List<Flow> flows() {
         return elections.stream()
                 .flatMap(it -> it.formerLeader().stream().mapToObj(former -> new Flow(former, it.leader())))
+                .filter(flow -> flow.from() != flow.to())
                 .distinct()
                 .toList();
     }

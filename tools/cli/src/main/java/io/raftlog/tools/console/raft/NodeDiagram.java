@@ -57,18 +57,19 @@ public record NodeDiagram(List<Place> places, double scale) {
 
     private static NodeDiagram circle(List<Node> nodes) {
         int count = nodes.size();
+        double scale = Math.min(1, 4.8 / count);
         // An odd number has a node at the top, and an even number has a pair there.
         double[] angles = IntStream.range(0, count)
                 .mapToDouble(i -> Math.PI * (2 * i - (count + 1) % 2) / count)
                 .toArray();
-        int[] xs = stretch(DoubleStream.of(angles).map(Math::sin).toArray(), WIDTH, MARGIN_X);
-        int[] ys =
-                stretch(DoubleStream.of(angles).map(angle -> -Math.cos(angle)).toArray(), HEIGHT, MARGIN_Y);
+        int[] xs = stretch(DoubleStream.of(angles).map(Math::sin).toArray(), WIDTH, (int) (MARGIN_X * scale));
+        int[] ys = stretch(
+                DoubleStream.of(angles).map(angle -> -Math.cos(angle)).toArray(), HEIGHT, (int) (MARGIN_Y * scale));
         return new NodeDiagram(
                 IntStream.range(0, count)
                         .mapToObj(i -> new Place(nodes.get(i), xs[i], ys[i]))
                         .toList(),
-                Math.min(1, 4.4 / count));
+                scale);
     }
 
     /** Spreads coordinates between the margins, or centres them if they are all equal. */

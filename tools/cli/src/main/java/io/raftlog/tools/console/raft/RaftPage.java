@@ -18,7 +18,8 @@ import java.util.List;
  * @param topic the topic whose partitions are shown; empty for all groups
  */
 public record RaftPage(RaftPicture picture, Paging<GroupRow> rows, String topic, String search) {
-    private static final Duration REFRESH = Duration.ofMillis(500);
+    /** With more groups than this the page refreshes less often, because each refresh reads every replica's status. */
+    private static final int MANY_GROUPS = 1_000;
 
     public static Section section() {
         return Section.of(
@@ -34,12 +35,13 @@ public record RaftPage(RaftPicture picture, Paging<GroupRow> rows, String topic,
                 .toList();
         List<GroupRow> rows = topic.isEmpty() ? GroupRow.of(found) : GroupRow.ofTopic(found, topic);
         var view = new RaftPage(picture, Paging.of(request, rows), topic, search);
+        Duration refresh = Duration.ofMillis(picture.groups().size() > MANY_GROUPS ? 2_000 : 500);
         return topic.isEmpty()
                 ? Response.page("Raft", "raft/page.jte", view, Links.command("cluster", "raft"))
-                        .every(REFRESH)
-                : Response.page(topic, "raft/page.jte", view, Links.command("cluster", "raft", "--", topic))
+                        .every(refresh)
+                : Response.page(topic, "raft/page.jte", view, Links.command("cluster", "raft", topic))
                         .under("Raft", "/raft")
-                        .every(REFRESH);
+                        .every(refresh);
     }
 
     /** The view of {@code raft/elections.jte}. */

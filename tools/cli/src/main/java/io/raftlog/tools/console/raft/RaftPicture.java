@@ -11,11 +11,16 @@ import io.raftlog.tools.console.watch.ClusterSnapshot;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -133,6 +138,13 @@ public record RaftPicture(Instant time, List<Node> nodes, List<RaftGroup> groups
         return groups.stream()
                 .filter(group -> group.condition().compareTo(condition) > 0)
                 .count();
+    }
+
+    /** The number of nodes in each rack, in the order of {@link #nodes}; empty if no node has a rack. */
+    public SortedMap<String, Long> racks() {
+        SortedMap<String, Long> racks =
+                nodes.stream().collect(Collectors.groupingBy(Node::rack, TreeMap::new, Collectors.counting()));
+        return racks.keySet().equals(Set.of("")) ? Collections.emptySortedMap() : racks;
     }
 
     public long largestLag() {
