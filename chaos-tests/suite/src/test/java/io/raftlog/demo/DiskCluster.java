@@ -9,6 +9,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.fault.disk.LoopDisk;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
+import io.raftlog.tools.report.DemoVerdict;
 import io.raftlog.verify.RaftlogLibrary;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -72,12 +73,14 @@ final class DiskCluster implements AutoCloseable {
         private final RaftlogClient client = connect();
         private final GeneratedRecords source;
         private final DemoWriter writer;
+        private final DemoAckGaps gaps = new DemoAckGaps();
         private final Thread thread;
         private final List<Throwable> failures = new ArrayList<>();
 
         Writing(String name, long records) throws Exception {
             source = new GeneratedRecords(records, KEYS, 42);
-            writer = new DemoWriter(source, name, PARTITIONS);
+            writer = new DemoWriter(
+                    source, name, PARTITIONS, partition -> gaps.acknowledged(partition, System.nanoTime()));
             client.admin()
                     .createTopic(NewTopic.of(name).withPartitions(PARTITIONS).withReplicationFactor(3))
                     .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
@@ -99,12 +102,12 @@ final class DiskCluster implements AutoCloseable {
 
         /** Starts the measurement of pauses. */
         void faultBegins() {
-            writer.gaps().killed();
+            gaps.killed();
         }
 
         /** The longest time that a partition went without an acknowledgement since the fault began. */
         Duration longestPause() {
-            return writer.gaps().afterKill().worst();
+            return gaps.afterKill().worst();
         }
 
         /** Waits until this many records are acknowledged. */

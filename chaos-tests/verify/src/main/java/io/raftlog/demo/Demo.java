@@ -6,6 +6,7 @@ import io.raftlog.client.admin.Topic;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.input.JsonField;
+import io.raftlog.tools.report.DemoVerdict;
 import io.raftlog.verify.RaftlogLibrary;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,6 +43,7 @@ public final class Demo {
     private final long killAfter;
     private final String topic;
     private final Consumer<String> progress;
+    private final DemoAckGaps gaps = new DemoAckGaps();
 
     private Demo(RecordSource source, long killAfter, String topic, Consumer<String> progress) {
         this.source = source;
@@ -83,7 +85,8 @@ public final class Demo {
             client.admin()
                     .createTopic(NewTopic.of(topic).withPartitions(PARTITIONS).withReplicationFactor(REPLICAS))
                     .get(REQUEST_TIMEOUT_SECONDS, TimeUnit.SECONDS);
-            DemoWriter writer = new DemoWriter(source, topic, PARTITIONS);
+            DemoWriter writer = new DemoWriter(
+                    source, topic, PARTITIONS, partition -> gaps.acknowledged(partition, System.nanoTime()));
             long writingBegun = System.nanoTime();
             Killed killed = writeAndKill(cluster, client, writer);
             Duration writing = since(writingBegun);
@@ -168,7 +171,7 @@ public final class Demo {
                 .map(Topic.Partition::partition)
                 .toList();
         long acknowledged = writer.acknowledged();
-        writer.gaps().killed();
+        gaps.killed();
         cluster.kill(target);
         step(
                 "kill -9",
@@ -182,7 +185,7 @@ public final class Demo {
 
     private DemoResult result(
             int nodes, DemoWriter writer, Killed killed, Duration writing, Duration reading, long read) {
-        DemoAckGaps.Longest after = writer.gaps().afterKill();
+        DemoAckGaps.Longest after = gaps.afterKill();
         return new DemoResult(
                 source.description(),
                 topic,
@@ -200,7 +203,7 @@ public final class Demo {
                 millis(after.cluster()),
                 millis(after.worst()),
                 after.partition(),
-                millis(writer.gaps().beforeKill().cluster()),
+                millis(gaps.beforeKill().cluster()),
                 writer.history().verdict());
     }
 

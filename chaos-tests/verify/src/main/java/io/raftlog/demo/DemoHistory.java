@@ -1,7 +1,9 @@
 package io.raftlog.demo;
 
+import io.raftlog.checker.Anomaly;
 import io.raftlog.checker.Checker;
 import io.raftlog.checker.Settings;
+import io.raftlog.checker.Verdict;
 import io.raftlog.client.Header;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.Futures;
@@ -15,11 +17,13 @@ import io.raftlog.history.Read;
 import io.raftlog.history.Value;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.record.KeyPartitioner;
+import io.raftlog.tools.report.DemoVerdict;
 import io.raftlog.verify.ClientLibrary;
 import io.raftlog.verify.ReadRecord;
 import io.raftlog.verify.TopicScan;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -40,11 +44,12 @@ final class DemoHistory {
      */
     private static final long READER = Long.MAX_VALUE;
 
+    private static final int MAX_EXAMPLES = 5;
     private static final Details PRODUCER = Details.of("pid", 0L);
 
     private final String topic;
     private final int partitions;
-    private final History.Builder events = new History.Builder();
+    private final List<Event> events = new ArrayList<>();
     private long index;
 
     DemoHistory(String topic, int partitions) {
@@ -74,7 +79,9 @@ final class DemoHistory {
         return read(TopicScan.read(clients, topic, partitions, DemoHistory::value));
     }
 
-    void reading() {
+    /** Records the start of a read. It replaces the earlier read, so that repeated reads take no more memory. */
+    synchronized void reading() {
+        events.removeIf(event -> event.process() == READER);
         add(READER, EventType.INVOKE, "final", EventPayload.of(new MicroOp.Poll()), Details.NONE);
     }
 
@@ -83,8 +90,34 @@ final class DemoHistory {
         return all.values().stream().mapToLong(List::size).sum();
     }
 
-    synchronized DemoVerdict verdict() {
-        return DemoVerdict.of(Checker.check(events.build(), Settings.DEFAULT));
+    /** Checks the sends so far against the last read. Sends may continue meanwhile. */
+    DemoVerdict verdict() {
+        return summary(Checker.check(History.of(snapshot()), Settings.DEFAULT));
+    }
+
+    private synchronized List<Event> snapshot() {
+        return List.copyOf(events);
+    }
+
+    private static DemoVerdict summary(Verdict verdict) {
+        return new DemoVerdict(
+                verdict.outcome() == Verdict.Outcome.VALID,
+                count(verdict, Anomaly.LOST_ACKED),
+                count(verdict, Anomaly.DUPLICATE),
+                count(verdict, Anomaly.NONMONOTONIC_SEND),
+                count(verdict, Anomaly.PHANTOM),
+                verdict.cases().stream()
+                        .flatMap(found -> found.examples().stream())
+                        .map(example -> example.place() + ": " + example.what())
+                        .limit(MAX_EXAMPLES)
+                        .toList());
+    }
+
+    private static long count(Verdict verdict, Anomaly anomaly) {
+        return verdict.cases().stream()
+                .filter(found -> found.anomaly() == anomaly)
+                .mapToLong(Verdict.Case::count)
+                .sum();
     }
 
     private synchronized void add(

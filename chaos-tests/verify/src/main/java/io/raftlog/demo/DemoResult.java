@@ -1,5 +1,6 @@
 package io.raftlog.demo;
 
+import io.raftlog.tools.report.DemoVerdict;
 import java.util.List;
 
 /**

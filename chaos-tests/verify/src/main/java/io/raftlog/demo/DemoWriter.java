@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,14 +29,16 @@ final class DemoWriter {
     private final RecordSource source;
     private final String topic;
     private final DemoHistory history;
-    private final DemoAckGaps gaps = new DemoAckGaps();
+    private final IntConsumer onAcknowledged;
     private final Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
     private final AtomicLong acknowledged = new AtomicLong();
     private final AtomicLong duplicates = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
     private volatile @Nullable Throwable firstFailure;
 
-    DemoWriter(RecordSource source, String topic, int partitions) {
+    /** @param onAcknowledged is called with the partition of each acknowledged record, on a thread of the client */
+    DemoWriter(RecordSource source, String topic, int partitions, IntConsumer onAcknowledged) {
+        this.onAcknowledged = onAcknowledged;
         this.source = source;
         this.topic = topic;
         this.history = new DemoHistory(topic, partitions);
@@ -70,7 +73,7 @@ final class DemoWriter {
             firstFailure = firstFailure == null ? failure : firstFailure;
         } else if (metadata != null) {
             history.sent(record, metadata.offset());
-            gaps.acknowledged(metadata.partition(), System.nanoTime());
+            onAcknowledged.accept(metadata.partition());
             acknowledged.incrementAndGet();
             if (metadata.duplicate()) {
                 duplicates.incrementAndGet();
@@ -99,9 +102,5 @@ final class DemoWriter {
 
     DemoHistory history() {
         return history;
-    }
-
-    DemoAckGaps gaps() {
-        return gaps;
     }
 }

@@ -5,18 +5,26 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.raftlog.tools.Units;
 import java.io.IOException;
 import java.util.SplittableRandom;
+import java.util.function.LongPredicate;
 
 /**
  * Generates records with random keys. Each value holds a unique id and a per-key counter.
  *
  * <p>Immutable.
+ *
+ * @param awaitTurn is called with the id of each record before it is generated. It may block, and ends the stream early
+ *     by returning false
  */
-record GeneratedRecords(long count, int keys, long seed) implements RecordSource {
+record GeneratedRecords(long count, int keys, long seed, LongPredicate awaitTurn) implements RecordSource {
+    GeneratedRecords(long count, int keys, long seed) {
+        this(count, keys, seed, id -> true);
+    }
+
     @Override
     public void forEach(Sink sink) throws IOException, InterruptedException {
         SplittableRandom random = new SplittableRandom(seed);
         long[] counters = new long[keys];
-        for (long id = 0; id < count; id++) {
+        for (long id = 0; id < count && awaitTurn.test(id); id++) {
             int key = random.nextInt(keys);
             String value =
                     "{\"id\":\"" + seed + "-" + id + "\",\"key\":\"key-" + key + "\",\"n\":" + counters[key]++ + "}";

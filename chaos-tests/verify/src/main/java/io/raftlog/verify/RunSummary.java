@@ -3,8 +3,10 @@ package io.raftlog.verify;
 import io.raftlog.tools.Version;
 import io.raftlog.tools.cli.output.Json;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
-import io.raftlog.verify.VerifyResult.FaultResult;
-import io.raftlog.verify.VerifyResult.Replicas;
+import io.raftlog.tools.report.ReportFolder;
+import io.raftlog.tools.report.VerifyResult;
+import io.raftlog.tools.report.VerifyResult.FaultResult;
+import io.raftlog.tools.report.VerifyResult.Replicas;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -32,11 +34,11 @@ record RunSummary(
         String config = CheckerResult.config(plan.workload().group());
         report.write("config.json", config + "\n");
         VerifyResult result = result(report, CheckerResult.of(report.history(), config));
-        report.write("verdict.json", Json.indented(result) + "\n");
+        report.write(ReportFolder.VERDICT, Json.indented(result) + "\n");
         report.write(
-                "timeline.svg",
+                ReportFolder.TIMELINE,
                 new Timeline(beganNanos, faults, counters.ackRate().seconds()).svg());
-        report.write("repro.txt", reproduction());
+        report.write(ReportFolder.REPRO, reproduction());
         report.copyLogs(nodes);
         return result;
     }

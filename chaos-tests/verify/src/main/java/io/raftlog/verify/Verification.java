@@ -10,6 +10,8 @@ import io.raftlog.history.Read;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
 import io.raftlog.tools.cluster.LocalClusterException;
+import io.raftlog.tools.report.ReportFolder;
+import io.raftlog.tools.report.VerifyResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

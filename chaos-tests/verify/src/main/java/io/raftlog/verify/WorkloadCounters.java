@@ -1,5 +1,6 @@
 package io.raftlog.verify;
 
+import io.raftlog.tools.report.VerifyResult;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLongArray;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.history.Read;
 import io.raftlog.history.Value;
+import io.raftlog.tools.report.DemoVerdict;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +55,25 @@ class DemoHistoryTest {
 
         assertThat(verdict.altered()).isEqualTo(1);
         assertThat(verdict.passed()).isFalse();
+    }
+
+    @Test
+    void aReadDuringTheWritingMustHaveOnlyWhatWasAcknowledgedBeforeIt() {
+        DemoHistory history = new DemoHistory("t", 1);
+        history.sending(record(0));
+        history.sent(record(0), 0);
+        history.sending(record(1));
+        history.reading();
+        history.sent(record(1), 1);
+        history.sending(record(2));
+        history.read(Map.of("t/0", List.of(new Read(0, Value.of(0)))));
+
+        assertThat(history.verdict().passed()).isTrue();
+
+        history.reading();
+        history.read(Map.of("t/0", List.of(new Read(0, Value.of(0)))));
+
+        assertThat(history.verdict().lost()).isEqualTo(1);
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.raftlog.broker.Node;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tools.report.VerifyResult;
 import io.raftlog.verify.kafka.KafkaLibrary;
 import java.nio.file.Path;
 import java.time.Duration;

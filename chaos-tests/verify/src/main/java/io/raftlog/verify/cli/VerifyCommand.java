@@ -10,14 +10,14 @@ import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.report.ReportFolder;
+import io.raftlog.tools.report.VerifyResult;
 import io.raftlog.verify.ClientLibrary;
 import io.raftlog.verify.ConsumerRacks;
 import io.raftlog.verify.RaftlogLibrary;
-import io.raftlog.verify.ReportFolder;
 import io.raftlog.verify.UnhealthyClusterException;
 import io.raftlog.verify.Verification;
 import io.raftlog.verify.VerifyPlan;
-import io.raftlog.verify.VerifyResult;
 import io.raftlog.verify.WorkloadPlan;
 import io.raftlog.verify.WorkloadUser;
 import io.raftlog.verify.kafka.KafkaLibrary;
@@ -341,8 +341,9 @@ public final class VerifyCommand extends Subcommand {
     }
 
     private Path report(long runSeed) {
-        Path relative =
-                report == null ? Path.of(".raftlog", "verify", runSeed + "-" + System.currentTimeMillis()) : report;
+        Path relative = report == null
+                ? ReportFolder.DEFAULT_PARENT.resolve(runSeed + "-" + System.currentTimeMillis())
+                : report;
         return resolved(relative);
     }
 

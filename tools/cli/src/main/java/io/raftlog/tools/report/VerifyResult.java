@@ -1,7 +1,9 @@
-package io.raftlog.verify;
+package io.raftlog.tools.report;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * The result of a run. Times are seconds since its start.
@@ -29,6 +31,23 @@ public record VerifyResult(
         List<String> problems,
         List<String> vacuous,
         String report) {
+    /** Refuses missing parts, which a damaged {@code verdict.json} would otherwise leave null. */
+    public VerifyResult {
+        Stream.of(
+                        verdict,
+                        operations,
+                        workloads,
+                        faults,
+                        timeline,
+                        skipped,
+                        replicas,
+                        anomalies,
+                        examples,
+                        problems,
+                        vacuous)
+                .forEach(part -> Objects.requireNonNull(part, "a part of the result is missing"));
+    }
+
     /**
      * @param acknowledged the number of sends that were acknowledged
      * @param deduplicated the sends whose retry the broker recognized as a duplicate
