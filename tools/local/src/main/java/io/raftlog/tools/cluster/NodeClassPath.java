@@ -1,6 +1,7 @@
 package io.raftlog.tools.cluster;
 
 import io.raftlog.protocol.ErrorCode;
+import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.nio.file.DirectoryStream;
@@ -32,6 +33,14 @@ public final class NodeClassPath {
         String packaged = System.getProperty("raftlog.test.distribution", "");
         Path lib = packaged.isEmpty() ? location.resolveSibling("") : Path.of(packaged, "lib");
         return mainJar(lib).orElseGet(() -> System.getProperty("java.class.path"));
+    }
+
+    /** Like {@link #ofThisBuild}, with the jars in {@code lib/verify}. The console's Faults page needs them. */
+    static String withVerify() {
+        String node = ofThisBuild();
+        return node.contains(File.pathSeparator)
+                ? node
+                : node + File.pathSeparator + Path.of(node).resolveSibling("verify") + File.separator + "*";
     }
 
     /**

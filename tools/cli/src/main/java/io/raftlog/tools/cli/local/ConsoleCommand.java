@@ -10,9 +10,12 @@ import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalConsole;
 import io.raftlog.tools.console.Console;
+import io.raftlog.tools.console.faults.FaultsPage;
+import io.raftlog.tools.console.faults.VerifyPages;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Section;
 import io.raftlog.tools.console.web.WebServer;
+import io.raftlog.tools.report.ReportFolder;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +57,12 @@ public final class ConsoleCommand extends LocalSubcommand {
                 : namesCluster() ? Optional.empty() : LocalCluster.open(dataDirectory());
         ClientConfig config = local.map(LocalCluster::clientConfig).orElseGet(this::clientConfig);
         List<Section> sections = Console.sections();
-        // Faults, Verify
+        local.ifPresent(cluster -> {
+            boolean isDefault = cluster.root()
+                    .equals(defaultDataDirectory().toAbsolutePath().normalize());
+            sections.add(FaultsPage.section(cluster, isDefault ? List.of() : List.of("--data", shownDirectory())));
+            sections.add(VerifyPages.section(cluster, stdio().directory().resolve(ReportFolder.DEFAULT_PARENT)));
+        });
 
         var settings =
                 new WebServer.Settings(address, access, Set.of(), null, () -> config.tls() != null, () -> config);
