@@ -63,6 +63,7 @@
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
+    <selenium.version>4.53.0</selenium.version>
     <archunit.version>1.5.0</archunit.version>
     <asm.version>9.10.1</asm.version>
     <jazzer.version>0.30.0</jazzer.version>
@@ -363,6 +364,18 @@
         <groupId>org.awaitility</groupId>
         <artifactId>awaitility</artifactId>
         <version>${awaitility.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.seleniumhq.selenium</groupId>
+        <artifactId>selenium-chrome-driver</artifactId>
+        <version>${selenium.version}</version>
+        <exclusions>
+          <!-- The tests must run with the Guava that the distribution has. -->
+          <exclusion>
+            <groupId>com.google.guava</groupId>
+            <artifactId>guava</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>

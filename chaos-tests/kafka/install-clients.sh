@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs the Kafka clients of other languages that the tests of this module run: kcat, librdkafka and kafka-python from the
-# distribution's packages (Debian, Ubuntu), kafkajs from npm. Also installs Chromium, which renders an example's web page.
+# distribution's packages (Debian, Ubuntu), kafkajs from npm. Also installs Chromium and its driver, for the console and an example.
 # If a client cannot be installed, its tests are skipped with the reason.
 cd "$(dirname "$0")" || exit 1
 failed=0
@@ -8,11 +8,11 @@ failed=0
 if command -v apt-get >/dev/null && [ "$(id -u)" = 0 ]; then
   export DEBIAN_FRONTEND=noninteractive
   apt-get update -qq
-  for package in kcat gcc librdkafka-dev python3-kafka chromium; do
+  for package in kcat gcc librdkafka-dev python3-kafka chromium chromium-driver; do
     apt-get install -y -qq --no-install-recommends "$package" >/dev/null || { echo "not installed: $package" >&2; failed=1; }
   done
 else
-  echo "not installed: kcat, gcc, librdkafka-dev, python3-kafka, chromium: this takes apt-get, and root" >&2
+  echo "not installed: kcat, gcc, librdkafka-dev, python3-kafka, chromium, chromium-driver: this takes apt-get, and root" >&2
   failed=1
 fi
 
