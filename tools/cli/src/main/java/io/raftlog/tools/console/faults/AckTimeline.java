@@ -18,7 +18,7 @@ public final class AckTimeline {
     static final int BUCKET_MS = 250;
 
     /** Events are noticed by polling, so a pause may begin this long before the event that caused it. */
-    static final int EVENT_DELAY_MS = 500;
+    static final int EVENT_DELAY_MS = 1_000;
 
     /**
      * The interval of {@link #BUCKET_MS} that begins at {@code atMs}.
