@@ -73,7 +73,7 @@ public final class GroupHandler {
     private final int nodeId;
     private final GroupCoordinator coordinator;
     private final MetadataAccess metadata;
-    private final GroupSettings settings;
+    private final long maxLagRows;
     private final GroupOffsetHandler offsets;
     private final LeaderQueries leaders;
     private final CatchUpEstimator estimator;
@@ -91,9 +91,10 @@ public final class GroupHandler {
         this.nodeId = nodeId;
         this.coordinator = coordinator;
         this.metadata = metadata;
-        this.settings = settings;
+        this.maxLagRows = Math.max(MIN_LAG_ROWS, settings.limits().offsets());
         this.offsets = new GroupOffsetHandler(coordinator, transactions, metadata, new EndOffsets(leaders));
-        this.leaders = leaders;
+        // A row needs two timestamps at most.
+        this.leaders = new RecordTimestampCache(leaders, 2 * maxLagRows, nanoTime);
         this.estimator = new CatchUpEstimator(nanoTime);
         this.resets = new ResetOffsetsHandler(coordinator, metadata, leaders);
     }
@@ -227,12 +228,7 @@ public final class GroupHandler {
                         .filter(view::showsGroup)
                         .toList());
         var query = new GroupLagQuery(
-                coordinator,
-                metadata,
-                leaders,
-                estimator,
-                request.getGroupIdsCount() == 0,
-                Math.max(MIN_LAG_ROWS, settings.limits().offsets()));
+                coordinator, metadata, leaders, estimator, request.getGroupIdsCount() == 0, maxLagRows);
         return groupIds.thenCompose(ids -> Futures.inBatches(
                 ids,
                 MAX_GROUPS_IN_FLIGHT,

@@ -353,7 +353,26 @@ public final class ClusterRouter implements AutoCloseable {
     public <Q, A extends Message, R> CompletableFuture<R> callCoordinator(
             MethodDescriptor<Q, A> method, Q request, Function<A, R> decode, Duration timeout) {
         return retryAtCoordinator(
-                method, request, decode, timeout, CompletableFuture::completedFuture, Failure::allowsIdempotentRetry);
+                method,
+                request,
+                decode,
+                timeout,
+                attemptTimeout,
+                CompletableFuture::completedFuture,
+                Failure::allowsIdempotentRetry);
+    }
+
+    /** Like {@link #callCoordinator}, for a request that visits all groups. An attempt may take half the timeout. */
+    public <Q, A extends Message, R> CompletableFuture<R> callCoordinatorInBulk(
+            MethodDescriptor<Q, A> method, Q request, Function<A, R> decode) {
+        return retryAtCoordinator(
+                method,
+                request,
+                decode,
+                requestTimeout,
+                requestTimeout,
+                CompletableFuture::completedFuture,
+                Failure::allowsIdempotentRetry);
     }
 
     /**
@@ -370,7 +389,13 @@ public final class ClusterRouter implements AutoCloseable {
             return failure.allowsIdempotentRetry();
         };
         return retryAtCoordinator(
-                        method, request, refusals, requestTimeout, CompletableFuture::completedFuture, mayRetry)
+                        method,
+                        request,
+                        refusals,
+                        requestTimeout,
+                        attemptTimeout,
+                        CompletableFuture::completedFuture,
+                        mayRetry)
                 .thenApply(refused -> {
                     Map<PartitionId, Failure> failures = new HashMap<>(refused);
                     failures.replaceAll((partition, failure) -> inDoubt.get() ? failure.unknown() : failure);
@@ -396,6 +421,7 @@ public final class ClusterRouter implements AutoCloseable {
                 request,
                 Function.identity(),
                 requestTimeout,
+                attemptTimeout,
                 node -> metadata.probe(List.of(node)),
                 Failure::allowsAnyRetry);
     }
@@ -411,13 +437,14 @@ public final class ClusterRouter implements AutoCloseable {
             Q request,
             Function<A, R> decode,
             Duration timeout,
+            Duration maxAttempt,
             Function<NodeAddress, CompletableFuture<NodeAddress>> probe,
             Predicate<Failure> mayRetry) {
         Backoff backoff = new Backoff(RANDOM);
         long deadline = deadline(timeout);
         // Limit each attempt to half the timeout, so that there is time to find the new coordinator if the old one
         // hangs.
-        Duration perAttempt = min(attemptTimeout, timeout.dividedBy(2));
+        Duration perAttempt = min(maxAttempt, timeout.dividedBy(2));
         return Retry.untilDeadline(
                 method,
                 deadline,

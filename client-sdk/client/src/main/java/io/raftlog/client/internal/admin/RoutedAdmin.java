@@ -303,11 +303,10 @@ public final class RoutedAdmin implements Admin {
 
     @Override
     public CompletableFuture<List<GroupLagListing>> listGroupLags() {
-        return forApplications(router.callCoordinator(
+        return forApplications(router.callCoordinatorInBulk(
                 GroupsGrpc.getGetGroupLagMethod(),
                 GetGroupLagRequest.newBuilder().setByTopic(true).build(),
-                GroupDescriptions::lagListings,
-                router.requestTimeout()));
+                GroupDescriptions::lagListings));
     }
 
     @Override
