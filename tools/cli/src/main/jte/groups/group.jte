@@ -5,6 +5,7 @@
 @import io.raftlog.tools.console.groups.GroupPage
 @import io.raftlog.tools.console.web.*
 @import java.time.Duration
+@import java.util.Optional
 @param GroupPage view
 !{GroupView group = view.group(); var slow = group.why().slowRecord().orElse(null);}
 <div id="group" class="stack" hx-swap-oob="morph">
@@ -19,7 +20,7 @@
   <dl class="stats">
     <div><dt>Behind</dt><dd>${Cells.duration(view.lag().behind())}</dd></div>
     <div><dt>Lag</dt><dd>@if(group.lagRecords().isPresent())${Cells.count(group.lagRecords())} <small>records</small>@else unknown @endif</dd></div>
-    <div><dt>Catches up in</dt><dd>${view.catchesUpIn()}</dd></div>
+    <div><dt>Catches up in</dt><dd>@if(group.lagRecords().orElse(1) == 0)<small>it has caught up</small>@elseif(view.lag().caughtUpIn().isPresent())~${Cells.duration(view.lag().caughtUpIn())}@else<small>${group.members().isEmpty() ? "no member is running" : "no estimate, or not gaining"}</small>@endif</dd></div>
     <div><dt>Members</dt><dd>${Units.count(group.members().size())}</dd></div>
   </dl>
   <div class="columns wide-first">
@@ -49,7 +50,7 @@
       <div class="empty"><p>The group reads no partition.</p></div>
     @else
       <div class="scroll"><table>
-        <thead><tr><th>Partition</th><th class="num">Committed</th><th class="num">End</th><th class="num">Lag</th><th class="num">Behind</th><th>Member</th><th>Working on</th><th>State</th></tr></thead>
+        <thead><tr><th>Partition</th><th class="num">Committed</th><th class="num">End</th><th class="num">Lag</th><th class="num">Behind</th><th class="gap">Member</th><th>Working on</th><th>State</th></tr></thead>
         <tbody>
           @for(GroupView.Partition each : view.partitions().rows())
             <tr>
@@ -58,7 +59,7 @@
               <td class="num">${Cells.offset(each.end())}</td>
               <td class="num">${each.lag().isPresent() ? Cells.count(each.lag()) : "unknown"}</td>
               <td class="num">${Cells.duration(each.behindMs().map(Duration::ofMillis))}</td>
-              <td class="name">${each.member() == null ? Cells.NONE : Cells.id(each.member())}</td>
+              <td class="name gap">${each.member() == null ? Cells.NONE : Cells.id(each.member())}</td>
               <td class="nowrap">
                 @if(each.inFlightOffset().isPresent())
                   @template.groups.record(view.recordLink(each.topic(), each.partition(), each.inFlightOffset().get()), "record " + each.inFlightOffset().get())
@@ -83,11 +84,11 @@
           @for(GroupView.Member each : view.members())
             <tr>
               <td class="name">${Cells.id(each.name())}</td>
-              <td>${each.member().host()}</td>
+              <td>${each.member().host().replaceFirst("^/", "")}</td>
               <td class="name">@template.parts.partitions(each.member().assigned())</td>
               <td class="num">${each.member().epoch()}</td>
               <td class="num">${each.member().heartbeatAge().map(age -> Units.duration(age) + " ago").orElse(Cells.NONE)}</td>
-              <td class="num">${Cells.duration(java.util.Optional.of(each.member().idle()))}</td>
+              <td class="num">${Cells.duration(Optional.of(each.member().idle()))}</td>
             </tr>
           @endfor
         </tbody>
@@ -98,13 +99,13 @@
     <section class="card">
       <h2>Rebalances <span class="muted">newest first</span></h2>
       <div class="scroll"><table>
-        <thead><tr><th>Time</th><th>Cause</th><th>What happened</th><th class="num">Epoch</th><th class="num">Members</th><th class="num">Partitions moved</th><th class="num">Settled after</th></tr></thead>
+        <thead><tr><th>Time</th><th>Cause</th><th class="wide-only">What happened</th><th class="num">Epoch</th><th class="num">Members</th><th class="num">Partitions moved</th><th class="num">Settled after</th></tr></thead>
         <tbody>
           @for(GroupRebalance each : view.rebalances())
             <tr>
               <td class="nowrap">${Cells.time(each.at())}</td>
               <td><span class="badge ${GroupPage.isFailure(each.cause()) ? "warn" : ""}">${Cells.label(each.cause())}</span></td>
-              <td class="name">${Names.escaped(each.detail())}</td>
+              <td class="name wide-only muted">${Names.escaped(each.detail())}</td>
               <td class="num">${each.epoch()}</td>
               <td class="num">${each.members()}</td>
               <td class="num">${each.partitionsMoved() < 0 ? Cells.NONE : Units.count(each.partitionsMoved())}</td>
@@ -128,14 +129,14 @@
             <option value="end">the end</option>
             <option value="time">a time</option>
             <option value="offset">an offset</option>
-            <option value="shift">a shift in records</option>
+            <option value="shift">a shift</option>
           </select>
         </label>
-        <label>Time, offset or shift<input name="value" size="21" placeholder="-1h, 2026-01-31, 500, -100" autocomplete="off"></label>
+        <label>Time, offset or shift<input name="value" size="16" placeholder="-1h, 2026-01-31, 500" autocomplete="off"></label>
         <label>Topic
           <select name="topic"><option value="">all</option>@for(String topic : view.topics())<option>${topic}</option>@endfor</select>
         </label>
-        <label>Partitions<input name="partitions" size="6" placeholder="all" autocomplete="off"></label>
+        <label>Partitions<input name="partitions" size="4" placeholder="all" autocomplete="off"></label>
         <button>Plan the reset</button>
       </div>
     </form>

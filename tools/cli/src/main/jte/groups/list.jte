@@ -32,7 +32,7 @@
       <div class="scroll"><table>
         <thead><tr>
           @template.parts.sort(view.sorting(), "name", "Group", "")
-          <th>State</th><th class="num wide-only">Members</th><th class="wide-only">Topics</th>
+          <th class="wide-only">State</th><th class="num wide-only">Members</th><th class="wide-only gap">Topics</th>
           @template.parts.sort(view.sorting(), "lag", "Lag in records")
           @template.parts.sort(view.sorting(), "time", "Behind")
           <th class="num wide-only">Catches up in</th>
@@ -45,9 +45,9 @@
               @if(!row.group().problem().isEmpty())
                 <td colspan="6" class="muted">${row.group().problem()}</td>
               @else
-                <td>@template.groups.state(row.group().state())</td>
+                <td class="wide-only">@template.groups.state(row.group().state())</td>
                 <td class="num wide-only">${Units.count(row.group().members())}</td>
-                <td class="name wide-only list">
+                <td class="name wide-only gap list">
                   @for(var topic : topics.subList(0, Math.min(2, topics.size())))<a href="${Links.to("topics", topic.topic())}">${topic.topic()}</a> @endfor
                   @if(topics.size() > 2)<span class="muted">and ${topics.size() - 2} more</span>@endif
                 </td>

@@ -81,6 +81,7 @@
         <details class="more">
           <summary>Defaults</summary>
           @template.topics.settings(settings.stream().filter(setting -> !setting.isSet()).toList())
+          @template.parts.command("raftlog config list --topic")
         </details>
       @endif
     </section>
@@ -90,20 +91,20 @@
   <section class="card changes">
     <h2>Change the topic <span class="muted">Each change shows its plan before it is applied.</span></h2>
     <form id="setting" method="post" action="${view.link("alter")}">
-      <div><h3>Change a setting</h3><p class="muted"><code>raftlog config list --topic</code> explains them.</p></div>
+      <div><h3>Change a setting</h3><p class="muted">Or reset it to its default.</p></div>
       <div class="row">
         <label>Setting<input name="key" list="keys" required placeholder="retention.ms" autocomplete="off" autocapitalize="none"></label>
         <datalist id="keys">@for(TopicPage.Setting setting : view.settings())<option value="${setting.key()}"></option>@endfor</datalist>
         <label>Value<input name="value" size="14" autocomplete="off" autocapitalize="none"></label>
         <button>Plan the change</button>
-        <button class="quiet" name="unset" value="true">Plan the default</button>
+        <button class="quiet" name="unset" value="true">Use the default</button>
       </div>
     </form>
     <form id="partitions" method="post" action="${view.link("alter")}">
       <div><h3>Add partitions</h3><p class="muted">Keys then map to other partitions.</p></div>
       <div class="row">
-        <label>Partitions in all<input name="partitions" required inputmode="numeric" size="10" autocomplete="off"></label>
-        <button>Plan the partitions</button>
+        <label>New total<input name="partitions" required inputmode="numeric" size="10" autocomplete="off"></label>
+        <button>Plan the change</button>
       </div>
     </form>
     <form id="trim" method="post" action="${view.link("trim")}">

@@ -4,7 +4,6 @@ import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupRebalance;
-import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.group.GroupView;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Cells;
@@ -85,13 +84,6 @@ public record GroupPage(
     /** The link to a record; empty if this console shows no records. */
     public String recordLink(String topic, int partition, long offset) {
         return access.includes(Access.RECORDS) ? Links.to("topics", topic, "records", partition, offset) : "";
-    }
-
-    public String catchesUpIn() {
-        if (lag.records().orElse(1) == 0) {
-            return "caught up";
-        }
-        return lag.caughtUpIn().map(time -> "~" + Units.duration(time)).orElse(Cells.NONE);
     }
 
     /** Whether the coordinator has removed a member. */
