@@ -11,7 +11,7 @@
     <dl class="stats raft-stats">
       <div><dt>Groups with a leader</dt><dd class="${led < all ? "bad" : null}">${Units.count(led)} <small>of ${Units.count(all)}</small></dd></div>
       <div><dt>With all their replicas</dt><dd class="${whole < all ? "warn" : null}">${Units.count(whole)} <small>of ${Units.count(all)}</small></dd></div>
-      <div><dt>Largest lag</dt><dd>${Units.count(picture.largestLag())} <small>log entries</small></dd></div>
+      <div><dt>Largest lag</dt><dd>${Units.count(picture.largestLag())} <small>log ${picture.largestLag() == 1 ? "entry" : "entries"}</small></dd></div>
       <div title="From the last heartbeat of the failed node until the last of its groups had a new leader"><dt>Last failover took</dt>
         @if(failover == null)
           <dd>– <small>none reported</small></dd>

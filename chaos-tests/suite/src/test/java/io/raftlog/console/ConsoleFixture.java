@@ -33,8 +33,10 @@ record ConsoleFixture(LocalCluster cluster, RaftlogClient client, String url, Br
         Browser browser = Browser.start(folder.resolve("profile"));
         try {
             browser.resize(Browser.WIDE);
-            return AnyPorts.start(
-                    port -> start(Files.createTempDirectory(folder, "cluster"), layout.withFirstPort(port), browser));
+            return AnyPorts.start(port -> start(
+                    Files.createTempDirectory(folder, "home").resolve(".raftlog/local"),
+                    layout.withFirstPort(port),
+                    browser));
         } catch (IOException | RuntimeException e) {
             browser.close();
             throw e;

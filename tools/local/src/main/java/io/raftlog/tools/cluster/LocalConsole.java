@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code raftlog console} process of a local cluster. It is no node, so it outlives any node that a user kills.
@@ -90,6 +91,7 @@ public final class LocalConsole {
         try {
             OwnerOnly.write(logFile(), "");
             Process process = new ProcessBuilder(command)
+                    .directory(workingDirectory())
                     .redirectInput(new File("/dev/null"))
                     .redirectOutput(logFile().toFile())
                     .redirectErrorStream(true)
@@ -102,6 +104,13 @@ public final class LocalConsole {
         } catch (IOException e) {
             throw new UncheckedIOException("cannot start the console", e);
         }
+    }
+
+    /** The directory whose default cluster this is, so that the console's commands need no option. Else null. */
+    private @Nullable File workingDirectory() {
+        return root.endsWith(".raftlog/local")
+                ? root.resolve("../..").normalize().toFile()
+                : null;
     }
 
     private static String read(Path file) {
