@@ -39,7 +39,9 @@ import java.util.regex.Pattern;
  * <p>Thread-safe.
  */
 public final class TestConsole implements AutoCloseable {
-    private static final Pattern COMMAND = Pattern.compile("<code data-command>(raftlog [^<]*)</code>");
+    /** The commands demo and verify are in a later module, where {@code CommandModelRules} checks that they exist. */
+    private static final Pattern COMMAND = Pattern.compile("<code data-command>(raftlog (?!demo|verify)[^<]*)</code>");
+
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
