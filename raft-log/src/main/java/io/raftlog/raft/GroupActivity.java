@@ -36,7 +36,9 @@ public final class GroupActivity {
     private final LongSupplier nanoTime;
     private final Map<UUID, Long> usedAtNanos = new ConcurrentHashMap<>();
     private final List<Consumer<UUID>> listeners = new CopyOnWriteArrayList<>();
+    private final Set<UUID> changed = ConcurrentHashMap.newKeySet();
     private volatile Consumer<WonElection> electionListener = election -> {};
+    private volatile Consumer<UUID> heartbeatListener = group -> {};
 
     /** The last known leader of each group. Guarded by {@code this}. */
     private final Map<UUID, Integer> leaders = new HashMap<>();
@@ -69,6 +71,28 @@ public final class GroupActivity {
         return Set.copyOf(usedAtNanos.keySet());
     }
 
+    /** Records that the group's Raft log has a new entry. Call this after the entry is visible. */
+    public void appended(UUID group) {
+        changed.add(group);
+    }
+
+    /** Returns the groups whose log or leadership has changed since the previous call. It serves one caller only. */
+    public Set<UUID> drainChanged() {
+        Set<UUID> drained = Set.copyOf(changed);
+        drained.forEach(changed::remove);
+        return drained;
+    }
+
+    /** Sets the listener for {@link #heartbeatConfirmed}. It runs on the caller's thread, and must not block. */
+    public void onHeartbeat(Consumer<UUID> listener) {
+        heartbeatListener = listener;
+    }
+
+    /** Reports that a coalesced heartbeat has reset the group's election timer. */
+    public void heartbeatConfirmed(UUID group) {
+        heartbeatListener.accept(group);
+    }
+
     /** Registers a listener for {@link #leadershipChanged}. It runs on the caller's thread, and must not block. */
     public void onLeadershipChange(Consumer<UUID> listener) {
         listeners.add(listener);
@@ -76,6 +100,7 @@ public final class GroupActivity {
 
     /** Reports that the group may have gained or lost a leader. Call this after the change is visible. */
     public void leadershipChanged(UUID group) {
+        changed.add(group);
         listeners.forEach(listener -> listener.accept(group));
     }
 

@@ -87,11 +87,20 @@ public record ElectionTrigger(RaftServer server) {
         }
     }
 
-    /** The leadership state of all open groups. */
-    List<GroupLeadership> leadership() {
-        List<GroupLeadership> leadership = new ArrayList<>();
-        server.getGroupIds().forEach(id -> leadership(id.getUuid()).ifPresent(leadership::add));
-        return leadership;
+    /** All groups of this node. */
+    List<UUID> groups() {
+        List<UUID> groups = new ArrayList<>();
+        server.getGroupIds().forEach(id -> groups.add(id.getUuid()));
+        return groups;
+    }
+
+    /** Whether the group is open, and its local replica does not lead. */
+    boolean needsTimer(UUID groupId) {
+        try {
+            return !division(groupId).getInfo().isLeader();
+        } catch (IOException | IllegalStateException notOpen) {
+            return false;
+        }
     }
 
     /** Returns the group's leadership state, or empty if the group is not running. */

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls the groups that have no leader, and starts the elections that {@link LeaderlessElections} schedules. It finds
- * these groups through {@link GroupActivity}, and by reading all election timers, which Ratis leaves to it.
+ * these groups through {@link GroupActivity}, and by reading the election timers that are due, which Ratis leaves to it.
  *
  * <p>Thread-safe.
  */
@@ -44,22 +44,33 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
     /** Whether a poll is scheduled. It is set until {@link #start}, so that no event schedules one earlier. */
     private final AtomicBoolean scheduled = new AtomicBoolean(true);
 
+    /** Only the monitor's thread adds and removes groups, so a removal cannot undo the event of a step-down. */
+    private final TimerQueue timers;
+
     // These fields are used only by the monitor's thread.
     private final LeaderlessElections schedule;
     private final Set<UUID> leaderless = new HashSet<>();
 
-    /** @param timerInterval how often the election timers are read */
-    public LeaderlessGroupMonitor(ElectionTrigger elections, GroupActivity activity, Duration timerInterval) {
+    /**
+     * @param electionTimeout the minimum election timeout
+     * @param timerInterval how often the election timers that are due are read
+     */
+    public LeaderlessGroupMonitor(
+            ElectionTrigger elections, GroupActivity activity, Duration electionTimeout, Duration timerInterval) {
+        this.timers = new TimerQueue(electionTimeout, System::nanoTime);
         this.timerInterval = timerInterval;
         this.elections = elections;
         this.schedule =
                 new LeaderlessElections(() -> ThreadLocalRandom.current().nextLong(), activity::isBusy);
         activity.onLeadershipChange(this::watch);
+        activity.onHeartbeat(timers::reset);
     }
 
     /** Starts monitoring. Must be called after the existing groups are opened. */
     public void start() {
-        runAfter(0, this::readTimers);
+        elections.groups().forEach(this::watch);
+        repeat(timerInterval, this::readTimers);
+        repeat(GroupActivity.FULL_PASS_INTERVAL, this::findMissedTimers);
         runAfter(MIN_POLL_INTERVAL_MS, this::poll);
     }
 
@@ -132,6 +143,7 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
         for (UUID group : List.copyOf(changed)) {
             changed.remove(group);
             leaderless.add(group);
+            timers.add(group);
         }
         try {
             List<GroupLeadership> groups = new ArrayList<>();
@@ -147,12 +159,36 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
         }
     }
 
+    private void repeat(Duration interval, Runnable task) {
+        runAfter(interval.toMillis(), () -> {
+            repeat(interval, task);
+            try {
+                task.run();
+            } catch (RuntimeException e) {
+                LOG.warn("reading the election timers failed; will retry", e);
+            }
+        });
+    }
+
     private void readTimers() {
-        runAfter(timerInterval.toMillis(), this::readTimers);
-        try {
-            elections.leadership().stream().filter(group -> !group.isLed()).forEach(group -> watch(group.group()));
-        } catch (RuntimeException e) {
-            LOG.warn("reading the election timers failed; will retry", e);
+        for (UUID group : timers.due()) {
+            if (!elections.needsTimer(group)) {
+                timers.remove(group);
+            } else if (elections
+                    .leadership(group)
+                    .filter(state -> !state.isLed())
+                    .isPresent()) {
+                watch(group);
+            }
+        }
+    }
+
+    private void findMissedTimers() {
+        for (UUID group : elections.groups()) {
+            if (elections.needsTimer(group) && !changed.contains(group) && timers.add(group)) {
+                LOG.info("the periodic check has found that the election timer of group {} was not read", group);
+                watch(group);
+            }
         }
     }
 

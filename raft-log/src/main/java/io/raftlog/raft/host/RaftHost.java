@@ -155,8 +155,7 @@ public final class RaftHost implements AutoCloseable {
                                 config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT),
                                 proposals::handle,
                                 this::confirmsVote,
-                                activity::leadershipChanged,
-                                activity::transferRequested,
+                                activity,
                                 paused,
                                 newReplicas,
                                 config.nodes())
@@ -167,7 +166,10 @@ public final class RaftHost implements AutoCloseable {
                 .build();
         this.elections = new ElectionTrigger(server);
         this.leaderlessGroups = new LeaderlessGroupMonitor(
-                elections, activity, config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT));
+                elections,
+                activity,
+                config.electionTimeout(),
+                config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT));
         this.watchdog =
                 new Watchdog(new GroupProgressReader(server, activity, closes::expects)::read, config.failStop());
         var requests = new AdminRequests(server);

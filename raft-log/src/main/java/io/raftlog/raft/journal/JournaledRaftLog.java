@@ -39,6 +39,9 @@ public final class JournaledRaftLog extends RaftLogBase {
         /** See {@link VoteFile#save}. */
         void saveVote(Vote vote);
 
+        /** Called under the log's lock, after it has got an entry. */
+        void appended();
+
         /** Halts the node, because the log could not be written. */
         void logFailed(Exception cause);
     }
@@ -135,7 +138,9 @@ public final class JournaledRaftLog extends RaftLogBase {
                 // The state machine gets the data first, because appenders read it as soon as the log has the entry.
                 replica.data().write(entry, context).join();
             }
-            return log.append(LogProtoUtils.removeStateMachineData(entry), data);
+            CompletableFuture<Long> flushed = log.append(LogProtoUtils.removeStateMachineData(entry), data);
+            replica.appended();
+            return flushed;
         }
     }
 

@@ -476,6 +476,11 @@ public class RatisStateMachine extends BaseStateMachine
     }
 
     @Override
+    public final void appended() {
+        activity.appended(group().id());
+    }
+
+    @Override
     public final void logFailed(Exception cause) {
         failStop.halt(groupUuid(), "writing the Raft log failed", cause);
     }

@@ -1,18 +1,18 @@
 package io.raftlog.raft.transport;
 
 import io.raftlog.common.Futures;
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.MatchedCommit;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -53,8 +53,7 @@ final class PeerCalls implements PeerListener.Handshakes {
     private final PeerAdmission admission;
     private final ProposalHandler proposals;
     private final DurableVotes votes;
-    private final Consumer<UUID> onElection;
-    private final Consumer<UUID> onTransfer;
+    private final GroupActivity activity;
     private final PeerMethods methods;
     private final PausedGroups paused;
     private final NewReplicaVotes newReplicas;
@@ -77,8 +76,7 @@ final class PeerCalls implements PeerListener.Handshakes {
             PeerAdmission admission,
             ProposalHandler proposals,
             DurableVotes votes,
-            Consumer<UUID> onElection,
-            Consumer<UUID> onTransfer,
+            GroupActivity activity,
             PeerMethods methods,
             PausedGroups paused,
             NewReplicaVotes newReplicas,
@@ -87,8 +85,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         this.admission = admission;
         this.proposals = proposals;
         this.votes = votes;
-        this.onElection = onElection;
-        this.onTransfer = onTransfer;
+        this.activity = activity;
         this.methods = methods;
         this.paused = paused;
         this.newReplicas = newReplicas;
@@ -156,7 +153,7 @@ final class PeerCalls implements PeerListener.Handshakes {
             case START_ELECTION -> {
                 var request = RaftMessages.parse(StartLeaderElectionRequestProto.parser(), payload);
                 admit(caller, request.getServerRequest());
-                onTransfer.accept(groupOf(request.getServerRequest()).getUuid());
+                activity.transferRequested(groupOf(request.getServerRequest()).getUuid());
                 yield runBlocking(request.getServerRequest(), () -> server.startLeaderElection(request));
             }
             case INSTALL_SNAPSHOT ->
@@ -199,7 +196,11 @@ final class PeerCalls implements PeerListener.Handshakes {
     private Frame.Payload confirm(Handshake caller, ByteString payload) throws IOException {
         admission.requireMember(caller);
         CoalescedHeartbeat heartbeat = CoalescedHeartbeat.read(payload, caller.nodeId());
-        return new Frame.Payload.Bytes(CoalescedHeartbeat.response(leaders.confirm(heartbeat)));
+        BitSet confirmed = leaders.confirm(heartbeat);
+        confirmed.stream()
+                .forEach(i -> activity.heartbeatConfirmed(
+                        heartbeat.groups().get(i).group().getUuid()));
+        return new Frame.Payload.Bytes(CoalescedHeartbeat.response(confirmed));
     }
 
     /**
@@ -243,7 +244,7 @@ final class PeerCalls implements PeerListener.Handshakes {
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
         RaftGroupId group = PeerTransport.groupOf(request);
         RequestVoteReplyProto reply = newReplicas.reply(group, server.requestVote(request));
-        onElection.accept(group.getUuid());
+        activity.leadershipChanged(group.getUuid());
         boolean granted = reply.getServerReply().getSuccess() && !request.getPreVote();
         return granted && !maySend(request) ? refused(reply) : reply;
     }

@@ -3,12 +3,11 @@ package io.raftlog.raft.transport;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.UUID;
-import java.util.function.Consumer;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
@@ -25,9 +24,8 @@ public final class PeerRpcType implements RpcType {
      * @param bind address on which this node accepts connections from other nodes
      * @param routes maps another node's address to the address that this node connects to
      * @param votes validates and persists each vote before a vote or a vote request is sent
-     * @param onElection called with a group's id after its replica has become a candidate or handled a vote request.
-     *     Ratis forgets the leader on these occasions, and has no callback for that
-     * @param onTransfer called with a group's id before its replica handles the leader's request to start an election
+     * @param activity learns of the events that Ratis has no callback for: a replica forgets its leader, because it has
+     *     become a candidate or handled a vote request; the leader asks for an election; a heartbeat resets a timer
      * @param timeout time without a reply after which a connection is closed; also the timeout for a vote
      * @param heartbeatInterval the interval between coalesced heartbeats
      */
@@ -39,8 +37,7 @@ public final class PeerRpcType implements RpcType {
             Duration heartbeatInterval,
             ProposalHandler proposals,
             DurableVotes votes,
-            Consumer<UUID> onElection,
-            Consumer<UUID> onTransfer,
+            GroupActivity activity,
             PausedGroups paused,
             NewReplicaVotes newReplicas,
             ClusterNodes nodes) {

@@ -4,6 +4,7 @@ import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.workaround.GrantedVotes;
 import java.io.IOException;
@@ -29,7 +30,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -102,7 +102,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final Duration heartbeatInterval;
     private final PeerCalls calls;
     private final DurableVotes votes;
-    private final Consumer<UUID> onElection;
+    private final GroupActivity activity;
     private final PeerTls tls;
     private final Peers peers;
     private final PeerMethods methods;
@@ -127,7 +127,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.timeout = settings.timeout();
         this.heartbeatInterval = settings.heartbeatInterval();
         this.votes = settings.votes();
-        this.onElection = settings.onElection();
+        this.activity = settings.activity();
         var admission = new PeerAdmission(settings.nodes(), server);
         this.tls = admission.tls();
         this.peers = new Peers(settings.routes(), admission);
@@ -147,8 +147,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
                 admission,
                 settings.proposals(),
                 votes,
-                onElection,
-                settings.onTransfer(),
+                activity,
                 methods,
                 settings.paused(),
                 settings.newReplicas(),
@@ -238,7 +237,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
         RaftGroupId group = groupOf(request);
-        onElection.accept(group.getUuid());
+        activity.leadershipChanged(group.getUuid());
         if (request.getPreVote()) {
             return sendVoteRequest(request);
         }

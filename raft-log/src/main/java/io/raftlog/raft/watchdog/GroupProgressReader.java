@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 public final class GroupProgressReader {
     private static final Logger LOG = LoggerFactory.getLogger(GroupProgressReader.class);
 
-    /** Every so many reads include all groups, because a group that stalls at its first entry never becomes busy. */
-    static final int READS_PER_FULL_PASS = 10;
+    /** The watchdog reads once a second. Only a full pass finds the deadlock of an idle group. */
+    static final int READS_PER_FULL_PASS = (int) GroupActivity.FULL_PASS_INTERVAL.toSeconds();
 
     private final RaftServer server;
     private final GroupActivity activity;
@@ -50,7 +50,9 @@ public final class GroupProgressReader {
 
     /**
      * Returns the progress of groups that are open or were closed unexpectedly. A group is included while it is busy or
-     * has unfinished work, and otherwise in each full pass. Also acquires the lock of each running replica, to detect a
+     * has unfinished work, after each change of its log or leadership, and in each full pass.
+     *
+     * <p>Also acquires the lock of each running replica, to detect a
      * deadlock: this method then hangs, which the watchdog's supervisor thread notices.
      *
      * @param onGroupChecked called once per group
@@ -77,6 +79,7 @@ public final class GroupProgressReader {
 
     private Set<UUID> groupsToRead() {
         Set<UUID> groups = new HashSet<>(activity.busy());
+        groups.addAll(activity.drainChanged());
         groups.addAll(unfinished.keySet());
         if (reads++ % READS_PER_FULL_PASS == 0) {
             server.getGroupIds().forEach(id -> groups.add(id.getUuid()));
@@ -85,7 +88,9 @@ public final class GroupProgressReader {
     }
 
     private static boolean isUnfinished(GroupProgress group) {
-        return group.closed() || group.flushedIndex() < group.lastIndex() || group.appliedIndex() < group.commitIndex();
+        return group.closed()
+                || group.flushedIndex() < group.lastIndex()
+                || group.appliedIndex() < Math.max(group.commitIndex(), group.lastIndex());
     }
 
     /** Returns the group's progress, or empty if the group is still opening or this node was removed from it. */

@@ -283,6 +283,9 @@ class SameAsRatisProperties {
         public void saveVote(Vote vote) {}
 
         @Override
+        public void appended() {}
+
+        @Override
         public void logFailed(Exception cause) {
             calls.add(cause.toString());
         }

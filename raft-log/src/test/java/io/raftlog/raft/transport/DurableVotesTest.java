@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.PeerRoutes;
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
@@ -128,8 +129,7 @@ class DurableVotesTest {
                 Duration.ofSeconds(1),
                 (nodeId, payload) -> new CompletableFuture<>(),
                 votes,
-                group -> {},
-                group -> {},
+                new GroupActivity(System::nanoTime),
                 new PausedGroups(),
                 new NewReplicaVotes(),
                 FakeServer.CLUSTER);

@@ -2,6 +2,7 @@ package io.raftlog.raft.transport;
 
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.PeerSecurity;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
@@ -73,8 +74,7 @@ final class FakeServer {
                 admission,
                 (nodeId, payload) -> new CompletableFuture<>(),
                 votes,
-                group -> {},
-                group -> {},
+                new GroupActivity(System::nanoTime),
                 new PeerMethods(new Peers(PeerRoutes.DIRECT, admission), admission),
                 paused,
                 new NewReplicaVotes(),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.PeerRoutes;
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.io.DataInputStream;
@@ -197,8 +198,7 @@ class PeerTransportTest {
                 Duration.ofSeconds(10),
                 (nodeId, payload) -> new CompletableFuture<>(),
                 (group, term, votedFor) -> true,
-                group -> {},
-                group -> {},
+                new GroupActivity(System::nanoTime),
                 new PausedGroups(),
                 new NewReplicaVotes(),
                 FakeServer.CLUSTER);

@@ -23,7 +23,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -103,6 +105,17 @@ class QuietThreadsTest {
             }
             return now - idleSince.get() >= heartbeats;
         });
+    }
+
+    /** Without these reports, the election timers of all idle groups would be read each second. */
+    @Test
+    void theFollowersOfAnIdleGroupReportItsCoalescedHeartbeats() throws Exception {
+        startGroup(ELECTION_TIMEOUT);
+        Set<RaftHost> reporting = ConcurrentHashMap.newKeySet();
+
+        hosts.forEach(host -> host.activity().onHeartbeat(group -> reporting.add(host)));
+
+        await().atMost(DEADLINE).until(() -> reporting.size() >= 2);
     }
 
     /** @param senderSleeps the number of waits of each appender thread, by thread id */

@@ -7,6 +7,7 @@ import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
+import io.raftlog.raft.machine.RatisStateMachine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -76,6 +78,35 @@ class GroupProgressReaderTest {
 
         assertThat(readsWithTheGroup()).isEqualTo(READS);
         assertThat(host.activity().busy()).containsExactly(GROUP);
+    }
+
+    @Test
+    void anAppendMakesTheNextReadIncludeAGroupThatIsNotBusy() {
+        var reader = new GroupProgressReader(host.raftServer(), activity, group -> false);
+        reader.read(() -> {});
+        assertThat(reader.read(() -> {})).isEmpty();
+
+        activity.appended(GROUP);
+
+        assertThat(reader.read(() -> {})).hasSize(1);
+        assertThat(reader.read(() -> {})).isEmpty();
+    }
+
+    @Test
+    void theRaftLogReportsItsAppends() throws IOException {
+        mayApply.complete(null);
+        assertThat(host.submit(GROUP, List.of(alone), ByteBuffer.allocate(1), DEADLINE))
+                .succeedsWithin(DEADLINE);
+        var appends = new GroupActivity(() -> 0);
+        ((RatisStateMachine) host.raftServer()
+                        .getDivision(RaftGroupId.valueOf(GROUP))
+                        .getStateMachine())
+                .reportTo(appends);
+
+        assertThat(host.submit(GROUP, List.of(alone), ByteBuffer.allocate(1), DEADLINE))
+                .succeedsWithin(DEADLINE);
+
+        assertThat(appends.drainChanged()).containsExactly(GROUP);
     }
 
     private int readsWithTheGroup() {
