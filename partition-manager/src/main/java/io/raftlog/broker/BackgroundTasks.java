@@ -109,7 +109,8 @@ final class BackgroundTasks implements AutoCloseable {
                 groups,
                 storage.replicas(),
                 storage.directory().newReplicas(),
-                consensus.reports()::report);
+                consensus.reports()::report,
+                System::nanoTime);
         node.notices().add(reconciler::notices);
         this.reconcileTask = node.tasks().create("reconciler", () -> reconcile(reconciler));
         LeaderBalancer balancer = new LeaderBalancer(
@@ -332,7 +333,7 @@ final class BackgroundTasks implements AutoCloseable {
     private Duration reconcile(ReplicaReconciler reconciler) {
         MetadataImage image = images.latest();
         boolean settled = reconciler.reconcile(image);
-        logs.applyConfigs(image);
+        logs.applyConfigs(image, reconciler.visited());
         if (settled && !readiness.reached().isDone()) {
             LOG.info("the node is ready");
         }

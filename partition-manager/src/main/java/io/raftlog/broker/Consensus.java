@@ -44,9 +44,11 @@ import io.raftlog.raft.host.RaftHost;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -134,6 +136,14 @@ record Consensus(
                         metadata::leaderId,
                         voters::observers,
                         port));
+    }
+
+    /** The partitions whose groups have applied commands lately. Some may have been closed since. */
+    Set<PartitionId> busyPartitions() {
+        return host.activity().busy().stream()
+                .filter(group -> !group.equals(metadata.groupId()))
+                .map(PartitionId::fromUuid)
+                .collect(Collectors.toSet());
     }
 
     private static Liveness watchPeers(

@@ -240,12 +240,13 @@ public final class Node implements AutoCloseable {
                 config,
                 context.images(),
                 storage.replicas(),
+                consensus::busyPartitions,
                 context.clock(),
                 context.tasks(),
                 context.threads().bulk(),
                 consensus.reports()::report));
         storage.state().watchPeers(consensus.liveness()::producerLimit);
-        storage.state().watchBusy(consensus.host().activity()::busy);
+        storage.state().watchBusy(consensus::busyPartitions);
         measureBudgets(context, consensus, coordinator);
         Recovery recovery = Recovery.start(context, storage, consensus);
         Serving serving = Serving.start(context, storage, consensus, logs, coordinator, recovery);

@@ -12,6 +12,8 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A topic and the nodes of its partitions.
@@ -38,6 +40,10 @@ public record RegisteredTopic(
 
     public PartitionId partitionId(int partition) {
         return new PartitionId(id, partition);
+    }
+
+    public Stream<PartitionId> partitionIds() {
+        return IntStream.range(0, partitions.size()).mapToObj(this::partitionId);
     }
 
     public boolean hasPartition(int partition) {

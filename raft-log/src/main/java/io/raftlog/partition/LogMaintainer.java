@@ -234,6 +234,11 @@ public final class LogMaintainer {
         log().deleteBefore(below);
     }
 
+    /** Whether the Raft log or an open transaction still refers to records below the log start offset. */
+    public boolean isDeletionBlocked() {
+        return touchableOffset() < machine.logStartOffset();
+    }
+
     /** Requests compaction of everything committed so far, regardless of the minimum lag and the dirty ratio. */
     public void compactWithoutDelay() throws IOException {
         requestedUpTo = machine.highWatermark().offset();

@@ -1,8 +1,8 @@
 package io.raftlog.broker.storage;
 
+import io.raftlog.broker.runtime.FullPass;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
-import io.raftlog.raft.GroupActivity;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -23,7 +23,7 @@ public final class LedPartitions {
 
     // These fields are guarded by this.
     private Map<PartitionId, Integer> epochs = Map.of();
-    private long readAtNanos;
+    private final FullPass fullPass = new FullPass();
 
     LedPartitions(LocalPartitions partitions, LongSupplier nanoTime) {
         this.partitions = partitions;
@@ -40,11 +40,9 @@ public final class LedPartitions {
      * them changes, so comparing two results is cheap.
      */
     public synchronized Map<PartitionId, Integer> epochs() {
-        long nowNanos = nanoTime.getAsLong();
         boolean expected = stale;
-        if (expected || nowNanos - readAtNanos >= GroupActivity.FULL_PASS_INTERVAL.toNanos()) {
+        if (fullPass.isDue(nanoTime.getAsLong()) || expected) {
             stale = false;
-            readAtNanos = nowNanos;
             Map<PartitionId, Integer> now = read();
             if (!now.equals(epochs)) {
                 if (!expected && !stale) {

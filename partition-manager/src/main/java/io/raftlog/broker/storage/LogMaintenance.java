@@ -14,8 +14,10 @@ import io.raftlog.partition.LogMaintainer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Runs retention, compaction and scrubbing for the replicas on this node. Each of the three has its own thread.
@@ -38,6 +40,7 @@ public final class LogMaintenance implements AutoCloseable {
     private static final long SCRUB_BYTES_PER_SECOND = 16 << 20;
 
     private final OpenReplicas replicas;
+    private final Supplier<Set<PartitionId>> busy;
     private final LogRetention retention;
     private final Duration retentionInterval;
     /** The time of the next retention run. After {@link #start}, only the retention thread writes this field. */
@@ -48,6 +51,7 @@ public final class LogMaintenance implements AutoCloseable {
     private final PeriodicTask scrubTask;
 
     /**
+     * @param busy supplies the partitions that have applied commands lately
      * @param clock determines the age of records
      * @param bulk the executor on which large batches are compacted
      * @param reports receives the rebuild requests for damaged replicas
@@ -56,12 +60,14 @@ public final class LogMaintenance implements AutoCloseable {
             NodeConfig config,
             LatestMetadata images,
             OpenReplicas replicas,
+            Supplier<Set<PartitionId>> busy,
             InstantSource clock,
             PeriodicTasks tasks,
             Executor bulk,
             Consumer<Command> reports) {
         NodeConfig.Maintenance settings = config.maintenance();
         this.replicas = replicas;
+        this.busy = busy;
         this.retention = new LogRetention(replicas::maintainer, LogPolicies.nodeDefaults(config), clock);
         this.retentionInterval = settings.retentionInterval();
         this.retentionTask = tasks.create("retention", () -> retain(images.latest()));
@@ -94,14 +100,14 @@ public final class LogMaintenance implements AutoCloseable {
             retention.run(image);
             nextRetentionNanos = System.nanoTime() + retentionInterval.toNanos();
         } else {
-            retention.delete(image);
+            retention.delete(image, busy.get(), System.nanoTime());
         }
         return retentionInterval.compareTo(DELETE_INTERVAL) < 0 ? retentionInterval : DELETE_INTERVAL;
     }
 
-    /** Applies the topic settings in this image to the replicas. */
-    public void applyConfigs(MetadataImage image) {
-        retention.applyConfigs(image);
+    /** Applies the topic settings in this image to the replicas of these partitions. */
+    public void applyConfigs(MetadataImage image, Set<PartitionId> partitions) {
+        retention.applyConfigs(image, partitions);
     }
 
     /** Starts a compaction now, at a user's request. */

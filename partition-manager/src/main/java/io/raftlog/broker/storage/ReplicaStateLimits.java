@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import io.raftlog.broker.runtime.FullPass;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
@@ -12,7 +13,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -38,9 +38,6 @@ public final class ReplicaStateLimits {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaStateLimits.class);
     private static final Duration INTERVAL = Duration.ofMillis(500);
 
-    /** How often idle replicas are visited. Their producers expire, and retention shrinks their logs. */
-    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
-
     /** The heap budgeted per producer. It covers the two copies of the producer's state that a leader has. */
     private static final long PRODUCER_BYTES = 500;
 
@@ -57,7 +54,7 @@ public final class ReplicaStateLimits {
     private final long heap;
 
     private volatile IntSupplier peersProducerLimit = () -> UNLIMITED;
-    private volatile Supplier<Set<UUID>> busyGroups = Set::of;
+    private volatile Supplier<Set<PartitionId>> busy = Set::of;
     private volatile int ownProducerLimit = UNLIMITED;
     private volatile int producerLimit;
     private volatile long producerBytes;
@@ -66,9 +63,14 @@ public final class ReplicaStateLimits {
     private volatile Set<PartitionId> fullPartitions = Set.of();
 
     // These fields are used only by update.
-    private final Map<UUID, Usage> usage = new HashMap<>();
-    private long visitedAllNanos;
+    private final Map<PartitionId, Usage> usage = new HashMap<>();
+    /** Idle replicas are visited too, because their producers expire, and retention shrinks their logs. */
+    private final FullPass fullPass = new FullPass();
+
     private long seenVersion = -1;
+    private int seenPeersLimit;
+    private boolean scarce;
+    private int segmentLimit;
 
     /** What a replica had when it was last visited. */
     private record Usage(PartitionId id, int producers, int abortedBytes, int segments) {}
@@ -89,9 +91,9 @@ public final class ReplicaStateLimits {
         peersProducerLimit = producerLimit;
     }
 
-    /** @param groups supplies the Raft groups that have applied commands lately; only their replicas can have grown */
-    public void watchBusy(Supplier<Set<UUID>> groups) {
-        busyGroups = groups;
+    /** @param partitions supplies the partitions that have applied commands lately; only their replicas can have grown */
+    public void watchBusy(Supplier<Set<PartitionId>> partitions) {
+        busy = partitions;
     }
 
     /** The number of producers that a partition may have now. */
@@ -179,15 +181,25 @@ public final class ReplicaStateLimits {
 
     /** Recomputes the limits, and expires idle producers. Returns the delay until the next call. */
     public Duration update(OpenReplicas open, long nowNanos) {
-        Collection<PartitionReplica> replicas = visit(open, nowNanos);
-        boolean scarce = countProducers(counts(Usage::producers));
-        countAborted(counts(Usage::abortedBytes));
-        fullPartitions = usage.values().stream()
-                .filter(replica -> isFull(replica.producers(), replica::abortedBytes))
-                .map(Usage::id)
-                .collect(Collectors.toUnmodifiableSet());
-        // Derive the segment limit from half of the segments' heap share, because their indexes need the other half.
-        int segmentLimit = fairLimit(counts(Usage::segments), HeapShare.SEGMENTS.bytes(heap) / 2 / SEGMENT_BYTES);
+        long version = open.version();
+        int peersLimit = peersProducerLimit.getAsInt();
+        boolean all = fullPass.isDue(nowNanos) || version != seenVersion;
+        boolean changed = all || peersLimit != seenPeersLimit;
+        seenVersion = version;
+        seenPeersLimit = peersLimit;
+        Collection<PartitionReplica> replicas = all
+                ? open.replicas()
+                : busy.get().stream().flatMap(id -> open.replica(id).stream()).toList();
+        if (all) {
+            usage.clear();
+        }
+        for (PartitionReplica replica : replicas) {
+            var now = new Usage(replica.id(), replica.producerCount(), replica.abortedBytes(), replica.segmentCount());
+            changed |= !now.equals(usage.put(replica.id(), now));
+        }
+        if (changed) {
+            computeLimits();
+        }
         for (PartitionReplica replica : replicas) {
             replica.maintainer().setSegmentLimit(segmentLimit);
             try {
@@ -199,27 +211,15 @@ public final class ReplicaStateLimits {
         return INTERVAL;
     }
 
-    /** Updates the usage of the replicas that are due, and returns them. */
-    private Collection<PartitionReplica> visit(OpenReplicas open, long nowNanos) {
-        Collection<PartitionReplica> due;
-        long version = open.version();
-        if (version != seenVersion || nowNanos - visitedAllNanos >= IDLE_INTERVAL.toNanos()) {
-            seenVersion = version;
-            visitedAllNanos = nowNanos;
-            usage.clear();
-            due = open.replicas();
-        } else {
-            due = busyGroups.get().stream()
-                    .flatMap(group ->
-                            Optional.ofNullable(usage.get(group)).flatMap(known -> open.replica(known.id())).stream())
-                    .toList();
-        }
-        for (PartitionReplica replica : due) {
-            usage.put(
-                    replica.id().asUuid(),
-                    new Usage(replica.id(), replica.producerCount(), replica.abortedBytes(), replica.segmentCount()));
-        }
-        return due;
+    private void computeLimits() {
+        scarce = countProducers(counts(Usage::producers));
+        countAborted(counts(Usage::abortedBytes));
+        fullPartitions = usage.values().stream()
+                .filter(replica -> isFull(replica.producers(), replica::abortedBytes))
+                .map(Usage::id)
+                .collect(Collectors.toUnmodifiableSet());
+        // Derive the segment limit from half of the segments' heap share, because their indexes need the other half.
+        segmentLimit = fairLimit(counts(Usage::segments), HeapShare.SEGMENTS.bytes(heap) / 2 / SEGMENT_BYTES);
     }
 
     private int[] counts(ToIntFunction<Usage> count) {

@@ -61,6 +61,11 @@ public record HostGroups(RaftHost host, NodeAddress ownAddress, OpenFileGuard fi
     }
 
     @Override
+    public boolean isOpen(UUID groupId) {
+        return host.isOpen(groupId);
+    }
+
+    @Override
     public Map<UUID, String> quarantined() {
         return host.quarantined();
     }

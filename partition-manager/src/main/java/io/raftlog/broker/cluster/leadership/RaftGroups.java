@@ -35,6 +35,8 @@ public interface RaftGroups {
 
     Set<UUID> open();
 
+    boolean isOpen(UUID groupId);
+
     /** The groups that are not opened because they are quarantined, with the reason. */
     Map<UUID, String> quarantined();
 

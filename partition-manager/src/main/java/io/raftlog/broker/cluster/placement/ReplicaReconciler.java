@@ -1,6 +1,7 @@
 package io.raftlog.broker.cluster.placement;
 
 import io.raftlog.broker.cluster.leadership.RaftGroups;
+import io.raftlog.broker.runtime.FullPass;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.LocalReplicas;
 import io.raftlog.broker.storage.NewReplicas;
@@ -19,6 +20,7 @@ import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaHistory;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,9 +29,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -42,6 +47,9 @@ import org.slf4j.event.Level;
  * Opens and closes Raft groups on this node until they match the replica assignment in the metadata. A group is deleted
  * only if the metadata says so: its topic has a tombstone, or the replica was moved away. A group that the metadata
  * does not mention is kept. {@link ReplicaBacklog} decides the order.
+ *
+ * <p>A pass visits only the topics that have changed, and the partitions that are not settled. A {@link FullPass} visits
+ * all, and lists the disk.
  *
  * <p>Confined to one thread, except {@link #notices}.
  */
@@ -57,6 +65,21 @@ public final class ReplicaReconciler {
     private final LocalReplicas replicas;
     private final NewReplicas newReplicas;
     private final Consumer<Command> reports;
+    private final LongSupplier nanoTime;
+    private final FullPass fullPass = new FullPass();
+
+    /** The image of the last pass. */
+    private MetadataImage reconciled = MetadataImage.EMPTY;
+
+    /** The partitions that the last pass visited. */
+    private Set<PartitionId> visited = Set.of();
+
+    /** The partitions that the next pass must visit, even if the metadata is the same. */
+    private final Set<PartitionId> unsettled = new HashSet<>();
+
+    /** The replicas that may have files: those of the last listing, and those that were to be opened since. */
+    private final Set<PartitionId> onDisk = new HashSet<>();
+
     /** The last failure of each replica, so that a recurring failure is logged only once. */
     private final Map<PartitionId, String> failing = new HashMap<>();
 
@@ -80,7 +103,9 @@ public final class ReplicaReconciler {
             RaftGroups groups,
             LocalReplicas replicas,
             NewReplicas newReplicas,
-            Consumer<Command> reports) {
+            Consumer<Command> reports,
+            LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
         this.nodeId = nodeId;
         this.reports = reports;
         this.metadataGroup = metadataGroup;
@@ -100,11 +125,10 @@ public final class ReplicaReconciler {
     public boolean reconcile(MetadataImage image) {
         Set<PartitionId> blank = image.membership().blankOn(nodeId);
         newReplicas.expect(blank);
-        Set<PartitionId> assigned = assigned(image);
-        Set<PartitionId> open = partitionsOf(groups.open());
         Set<PartitionId> quarantined = partitionsOf(groups.quarantined().keySet());
-        Set<PartitionId> present =
-                Stream.of(open, quarantined, onDisk()).flatMap(Set::stream).collect(Collectors.toSet());
+        visited = select(image, quarantined);
+        Set<PartitionId> assigned = filter(visited, id -> isAssigned(id, image));
+        Set<PartitionId> present = filter(visited, id -> quarantined.contains(id) || isPresent(id));
         findObsolete(present, assigned, image);
 
         List<PartitionId> missing = new ArrayList<>();
@@ -120,7 +144,7 @@ public final class ReplicaReconciler {
                 if (delete(id, image.nameOf(id) + ", to be rebuilt", present.contains(id) ? Level.INFO : Level.DEBUG)) {
                     reports.accept(Commands.stepDone(incoming.orElseThrow()));
                 }
-            } else if (phase != Reassignment.Phase.ADDING || open.contains(id)) {
+            } else if (phase != Reassignment.Phase.ADDING || groups.isOpen(id.asUuid())) {
                 succeeded(id, image.nameOf(id));
             } else if (quarantined.contains(id)) {
                 requestRebuild(id, image);
@@ -130,21 +154,29 @@ public final class ReplicaReconciler {
         }
         // Leave room for all assigned replicas, so that they are opened even if the node's capacity was lowered after
         // they were assigned.
+        int assignedCount = assignedCount(image);
         int capacity = Math.max(
-                assigned.size(),
-                image.node(nodeId).map(RegisteredNode::capacity).orElse(0));
-        int held = assigned.size() - missing.size() + obsolete.size();
+                assignedCount, image.node(nodeId).map(RegisteredNode::capacity).orElse(0));
+        int held = assignedCount - missing.size() + obsolete.size();
         ReplicaBacklog remaining = work(ReplicaBacklog.of(image, missing, obsolete, capacity - held), blank, image);
 
         reportBegun(blank);
         reportDeleted(assigned, image);
         failing.keySet().removeIf(id -> !assigned.contains(id) && !obsolete.contains(id));
         recurring.keySet().retainAll(failing.keySet());
+        unsettled.clear();
+        unsettled.addAll(filter(visited, id -> !isSettled(id, image)));
+        reconciled = image;
         if (initialBacklog == null) {
             initialBacklog = new HashSet<>(remaining.partitions());
         }
         initialBacklog.retainAll(remaining.partitions());
         return failing.isEmpty() && initialBacklog.isEmpty();
+    }
+
+    /** The partitions that the last pass visited. They include all that it opened, and all whose topic had changed. */
+    public Set<PartitionId> visited() {
+        return visited;
     }
 
     /** Reports the replicas that keep failing to open, or to be deleted. The node is not ready meanwhile. */
@@ -179,20 +211,68 @@ public final class ReplicaReconciler {
         return backlog;
     }
 
-    /** The partitions of which this node has a replica or is receiving one, according to the metadata. */
-    private Set<PartitionId> assigned(MetadataImage image) {
-        Set<PartitionId> assigned = new LinkedHashSet<>();
-        for (RegisteredTopic topic : image.topics().values()) {
-            for (int partition = 0; partition < topic.partitions().size(); partition++) {
-                if (topic.partitions().get(partition).replicas().contains(nodeId)) {
-                    assigned.add(topic.partitionId(partition));
+    /** Returns the partitions that this pass visits. They stay {@link #unsettled} if the pass throws. */
+    private Set<PartitionId> select(MetadataImage image, Set<PartitionId> quarantined) {
+        unsettled.addAll(quarantined);
+        unsettled.addAll(image.membership().reassignments().keySet());
+        unsettled.addAll(image.membership().departed().keySet());
+        if (!image.topics().equals(reconciled.topics())) {
+            Stream.concat(changedTopics(image, reconciled), changedTopics(reconciled, image))
+                    .flatMap(RegisteredTopic::partitionIds)
+                    .forEach(unsettled::add);
+        }
+        Set<PartitionId> selected = new TreeSet<>(unsettled);
+        if (fullPass.isDue(nanoTime.getAsLong())) {
+            listDisk();
+            selected.addAll(onDisk);
+            selected.addAll(partitionsOf(groups.open()));
+            image.topics().values().stream()
+                    .flatMap(RegisteredTopic::partitionIds)
+                    .forEach(selected::add);
+            for (PartitionId id : selected) {
+                if (!isSettled(id, image) && unsettled.add(id) && initialBacklog != null) {
+                    LOG.info("the periodic check has found that the replica of {} needs work", image.nameOf(id));
                 }
             }
         }
-        image.membership().reassignments().values().stream()
-                .filter(step -> step.incoming() == nodeId)
-                .forEach(step -> assigned.add(step.partition()));
-        return assigned;
+        return Collections.unmodifiableSet(selected);
+    }
+
+    /** The topics of one image that the other one lacks, or has in another state. */
+    private static Stream<RegisteredTopic> changedTopics(MetadataImage one, MetadataImage other) {
+        return one.topics().values().stream()
+                .filter(topic -> !topic.equals(other.topics().get(topic.name())));
+    }
+
+    private static Set<PartitionId> filter(Set<PartitionId> partitions, Predicate<PartitionId> condition) {
+        return partitions.stream().filter(condition).collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    /** Whether the partition needs no work until the metadata changes. */
+    private boolean isSettled(PartitionId id, MetadataImage image) {
+        return !failing.containsKey(id)
+                && !obsolete.contains(id)
+                && image.membership().reassignment(id).isEmpty()
+                && (isAssigned(id, image) ? groups.isOpen(id.asUuid()) : !isPresent(id));
+    }
+
+    /** After a crash, a replica may have files but no Raft group. */
+    private boolean isPresent(PartitionId id) {
+        return onDisk.contains(id) || groups.isOpen(id.asUuid());
+    }
+
+    /** Whether this node has a replica of the partition or is receiving one, according to the metadata. */
+    private boolean isAssigned(PartitionId id, MetadataImage image) {
+        return image.replicas(id).contains(nodeId) || incoming(id, image).isPresent();
+    }
+
+    /** The number of partitions that are {@linkplain #isAssigned assigned} to this node. */
+    private int assignedCount(MetadataImage image) {
+        long arriving = image.membership().reassignments().values().stream()
+                .filter(step -> step.incoming() == nodeId
+                        && !image.replicas(step.partition()).contains(nodeId))
+                .count();
+        return image.replicasOn(nodeId) + (int) arriving;
     }
 
     /** Returns the partition's reassignment if it adds a replica on this node. */
@@ -207,13 +287,13 @@ public final class ReplicaReconciler {
                 .collect(Collectors.toSet());
     }
 
-    /** The replicas that have files. After a crash, some of them may have no Raft group. */
-    private Set<PartitionId> onDisk() {
+    private void listDisk() {
         try {
-            return replicas.onDisk();
+            Set<PartitionId> listed = replicas.onDisk();
+            onDisk.clear();
+            onDisk.addAll(listed);
         } catch (IOException e) {
             LOG.warn("cannot list the replicas on disk", e);
-            return Set.copyOf(obsolete);
         }
     }
 
@@ -258,6 +338,7 @@ public final class ReplicaReconciler {
      */
     private boolean open(PartitionId id, boolean blank, MetadataImage image) {
         String name = image.nameOf(id);
+        onDisk.add(id);
         try {
             if (incoming(id, image).isPresent()) {
                 groups.join(id.asUuid(), members(id, image));
@@ -282,6 +363,7 @@ public final class ReplicaReconciler {
         if (quarantined && step.phase() == Reassignment.Phase.RECREATING && !delete(id, name + ", to be recreated")) {
             return;
         }
+        onDisk.add(id);
         try {
             groups.takeOver(id.asUuid(), nodeId, step.term());
             replicas.serve(id);
@@ -318,6 +400,7 @@ public final class ReplicaReconciler {
             replicas.retire(id);
             groups.remove(id.asUuid());
             replicas.discard(id);
+            onDisk.remove(id);
             obsolete.remove(id);
             failing.remove(id);
             LOG.atLevel(level).log("deleted replica of {}", description);

@@ -20,6 +20,9 @@ import java.util.stream.Collectors;
 
 /** A fake {@link RaftGroups} that records the calls made to it. */
 public final class MemoryGroups implements RaftGroups {
+    /** The groups that {@link #isOpen} was asked about. */
+    public final Set<UUID> lookups = new HashSet<>();
+
     record Transfer(UUID group, int to) {}
 
     public final Map<UUID, List<RaftMember>> members = new HashMap<>();
@@ -114,6 +117,12 @@ public final class MemoryGroups implements RaftGroups {
     @Override
     public Set<UUID> open() {
         return Set.copyOf(members.keySet());
+    }
+
+    @Override
+    public boolean isOpen(UUID groupId) {
+        lookups.add(groupId);
+        return members.containsKey(groupId);
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.ReplicaHistory;
 import java.io.IOException;
@@ -74,6 +75,7 @@ class NewReplicasProperties {
         final Random random;
         ReplicaReconciler reconciler = start();
         int topics;
+        long nowNanos;
 
         Node(long seed) {
             random = new Random(seed);
@@ -87,7 +89,8 @@ class NewReplicasProperties {
                     groups,
                     new NoFiles(),
                     new NewReplicas(new LocalDisk(), file),
-                    reports::add);
+                    reports::add,
+                    () -> nowNanos);
         }
 
         void step() throws IOException {
@@ -124,6 +127,17 @@ class NewReplicasProperties {
             groups.wiped.removeAll(groups.members.keySet());
         }
 
+        Set<Command> reportsOfOnePass() {
+            reports.clear();
+            reconciler.reconcile(metadata.image());
+            return Set.copyOf(reports);
+        }
+
+        void deleteTopic() {
+            reports.clear();
+            metadata.image().topics().keySet().stream().findFirst().ifPresent(metadata::delete);
+        }
+
         void restart() throws IOException {
             for (UUID group : Set.copyOf(groups.members.keySet())) {
                 if (random.nextBoolean()) {
@@ -147,6 +161,26 @@ class NewReplicasProperties {
                 metadata.apply(Commands.stepDone(step));
             }
         }
+    }
+
+    @Property(tries = 100)
+    void aPassOverTheChangesLeavesNoWorkForAFullPass(@ForAll long seed) throws IOException {
+        Node node = new Node(seed);
+        for (int i = 0; i < STEPS; i++) {
+            node.step();
+            if (node.random.nextInt(4) == 0) {
+                node.deleteTopic();
+            }
+        }
+        node.groups.broken.clear();
+        node.reconciler.reconcile(node.metadata.image());
+        Set<UUID> open = node.groups.open();
+        Set<Command> reported = node.reportsOfOnePass();
+
+        node.nowNanos += GroupActivity.FULL_PASS_INTERVAL.toNanos();
+
+        assertThat(node.reportsOfOnePass()).isEqualTo(reported);
+        assertThat(node.groups.open()).isEqualTo(open);
     }
 
     @Property(tries = 100)

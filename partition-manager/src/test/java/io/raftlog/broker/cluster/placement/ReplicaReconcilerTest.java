@@ -21,6 +21,7 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
+import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaHistory;
@@ -50,6 +51,7 @@ class ReplicaReconcilerTest {
     private Path folder;
 
     private ReplicaReconciler reconciler;
+    private long nowNanos;
 
     @BeforeEach
     void start() {
@@ -60,7 +62,8 @@ class ReplicaReconcilerTest {
                 groups,
                 files,
                 new NewReplicas(new LocalDisk(), folder.resolve("new")),
-                reports::add);
+                reports::add,
+                () -> nowNanos);
     }
 
     private static final class Files implements LocalReplicas {
@@ -417,6 +420,7 @@ class ReplicaReconcilerTest {
         reports.forEach(metadata::apply);
         reports.clear();
         groups.members.clear();
+        start();
         reconciler.reconcile(metadata.image());
 
         assertThat(groups.members).isEmpty();
@@ -470,6 +474,37 @@ class ReplicaReconcilerTest {
 
         assertThat(groups.quarantined).isEmpty();
         assertThat(files.discarded).containsExactly(orders.partitionId(0));
+    }
+
+    @Test
+    void aPassVisitsOnlyTheTopicsThatHaveChanged() {
+        metadata.create("old", 50, 3);
+        reconciler.reconcile(metadata.image());
+        groups.lookups.clear();
+        reconciler.reconcile(metadata.image());
+        assertThat(groups.lookups).isEmpty();
+
+        PartitionId added = metadata.create("new", 1, 3).partitionId(0);
+        reconciler.reconcile(metadata.image());
+
+        assertThat(groups.lookups).containsExactly(added.asUuid());
+        assertThat(reconciler.visited()).containsExactly(added);
+    }
+
+    @Test
+    void theFullPassFindsWhatNoChangeOfTheMetadataShows() {
+        PartitionId closed = metadata.create("orders", 1, 3).partitionId(0);
+        PartitionId stray = metadata.create("deleted", 1, 3).partitionId(0);
+        metadata.delete("deleted");
+        reconciler.reconcile(metadata.image());
+        groups.members.clear();
+        files.onDisk.add(stray);
+
+        nowNanos += GroupActivity.FULL_PASS_INTERVAL.toNanos();
+        reconciler.reconcile(metadata.image());
+
+        assertThat(groups.members).containsOnlyKeys(closed.asUuid());
+        assertThat(files.discarded).containsExactly(stray);
     }
 
     @Test
