@@ -185,7 +185,12 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
 
     private void findMissedTimers() {
         for (UUID group : elections.groups()) {
-            if (elections.needsTimer(group) && !changed.contains(group) && timers.add(group)) {
+            // The event of a group that has just been opened may still be to come.
+            boolean settled = elections
+                    .leadership(group)
+                    .filter(state -> state.isLed() || state.inRoleMs() >= GroupActivity.FULL_PASS_INTERVAL.toMillis())
+                    .isPresent();
+            if (settled && elections.needsTimer(group) && !changed.contains(group) && timers.add(group)) {
                 LOG.info("the periodic check has found that the election timer of group {} was not read", group);
                 watch(group);
             }
