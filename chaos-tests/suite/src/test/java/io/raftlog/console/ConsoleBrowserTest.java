@@ -136,6 +136,17 @@ class ConsoleBrowserTest {
     }
 
     @Test
+    void theReasonOfARefusedClickOutlastsTheNextPoll() {
+        console.open("/faults");
+
+        browser.evaluate("htmx.ajax('POST', '/faults', {values: {kill: 99}, swap: 'none'}).then(() => true)");
+        browser.evaluate("new Promise(done => htmx.on('#poll', 'htmx:afterRequest', () => setTimeout(done, 0, true)))");
+
+        browser.awaitText("#stale:not([hidden])", "has no node 99");
+        assertThat(browser.errors()).allMatch(error -> error.contains("/faults"));
+    }
+
+    @Test
     void noPageScrollsSidewaysOnAPhone() {
         console.open("/");
         List<String> paths = new ArrayList<>(sections());

@@ -34,6 +34,9 @@ htmx.defineExtension("morph", {
 
 const isPoll = (event) => event.detail.elt.id === "poll";
 let lastUpdate = Date.now();
+// A successful poll must not clear the error of another request, such as a refused click.
+let pollError = "";
+let requestError = "";
 
 document.addEventListener("htmx:beforeRequest", (event) => {
   if (isPoll(event) && document.hidden) event.preventDefault();
@@ -49,16 +52,17 @@ document.addEventListener("htmx:afterRequest", (event) => {
   } else if (waitsForCluster) {
     return;
   }
-  const report = new DOMParser().parseFromString(successful ? "" : xhr.responseText, "text/html").querySelector("[role=alert] p");
-  const reason = report ? report.textContent : "The console does not respond.";
+  const report = new DOMParser().parseFromString(successful ? "" : xhr.responseText, "text/html").querySelector("[role=alert]");
+  const reason = report ? [...report.children].map((line) => line.textContent).join(" · ") : "The console does not respond.";
   const age = Math.round((Date.now() - lastUpdate) / 1000);
-  stale.textContent = isPoll(event) ? `This page is ${age} s old, and is still trying. ${reason}` : reason;
-  // A poll does not clear the error of another request.
-  if (!successful || isPoll(event) === (stale.dataset.poll === "true")) {
-    stale.hidden = successful;
-    stale.dataset.poll = isPoll(event);
+  if (isPoll(event)) {
+    pollError = successful ? "" : `This page is ${age} s old, and is still trying. ${reason}`;
+    root.classList.toggle("stale", !successful);
+  } else {
+    requestError = successful ? "" : reason;
   }
-  if (isPoll(event)) root.classList.toggle("stale", !successful);
+  stale.textContent = pollError || requestError;
+  stale.hidden = !stale.textContent;
 });
 
 // A live tail rests while it is paused or unseen, and keeps a bounded number of rows.
@@ -72,6 +76,8 @@ document.addEventListener("htmx:afterRequest", (event) => {
   if (event.detail.elt.id === "tail") [...event.detail.target.rows].slice(MAX_TAIL_ROWS).forEach((row) => row.remove());
 });
 
+const COPIED_MS = 1500;
+
 document.addEventListener("click", (event) => {
   const button = event.target.closest("button");
   if (button?.matches("[data-theme-toggle]")) {
@@ -80,7 +86,10 @@ document.addEventListener("click", (event) => {
   } else if (button?.matches("[data-copy]")) {
     // Without TLS there is no clipboard outside of loopback, but the text is selected.
     getSelection().selectAllChildren(button.previousElementSibling);
-    navigator.clipboard?.writeText(button.previousElementSibling.textContent);
+    navigator.clipboard?.writeText(button.previousElementSibling.textContent).then(() => {
+      button.textContent = "Copied";
+      setTimeout(() => (button.textContent = "Copy"), COPIED_MS);
+    });
   } else if (button?.matches("[data-back]")) {
     history.back();
   }
