@@ -11,8 +11,8 @@
   <span class="replica warn">${lag}</span>
 @elseif(role == Role.LEADER)
   <span class="replica leader">${single ? "leader" : "leads " + Units.count(cell.leads())}</span>
-@elseif(role == Role.OBSERVER)
-  <span class="replica observer">observer</span>
+@elseif(role == Role.OBSERVER || role == Role.LEAVING)
+  <span class="replica outline">${RaftGroup.words(role)}</span>
 @else
   <span class="replica follower" role="img" aria-label="follower" title="follower">@if(cell.entriesBehind() > 0)<small>${lag}</small>@endif</span>
 @endif

@@ -56,6 +56,8 @@ public record RaftGroup(
         LEADER,
         /** The replica waits for an election. */
         LEADERLESS,
+        /** A move is replacing the replica. Its node may have deleted it already. */
+        LEAVING,
         /** A move is creating the replica. It does not vote yet. */
         JOINING,
         /** The node responds, but has not opened the replica. */

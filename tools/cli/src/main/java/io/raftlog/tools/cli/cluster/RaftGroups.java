@@ -151,7 +151,10 @@ public final class RaftGroups {
         if (partition.isEmpty()) {
             nodes.keySet().forEach(id -> replicas.put(id, new Replica(Role.OBSERVER, 0)));
         }
-        voters.forEach(id -> replicas.put(id, voter(id, claims, leader, ofLeader)));
+        for (int id : voters) {
+            boolean leaves = move.filter(it -> !it.to().contains(id)).isPresent();
+            replicas.put(id, voter(id, leaves, claims, leader, ofLeader));
+        }
         move.ifPresent(it -> it.to().forEach(id -> replicas.putIfAbsent(id, new Replica(Role.JOINING, 0))));
         // The metadata may be older than the reports, and not list the leader as a voter yet.
         leader.ifPresent(id -> replicas.put(id, new Replica(Role.LEADER, 0)));
@@ -174,7 +177,7 @@ public final class RaftGroups {
                 Optional.ofNullable(claims.electionsByTerm.get(term)));
     }
 
-    private Replica voter(int id, Claims claims, OptionalInt leader, Optional<Claim> ofLeader) {
+    private Replica voter(int id, boolean leaves, Claims claims, OptionalInt leader, Optional<Claim> ofLeader) {
         Optional<Follower> progress = ofLeader.stream()
                 .flatMap(claim -> claim.followers().stream())
                 .filter(follower -> follower.nodeId() == id)
@@ -185,7 +188,8 @@ public final class RaftGroups {
         } else if (claims.quarantined.contains(id)) {
             role = Role.QUARANTINED;
         } else if (!claims.byNode.containsKey(id)) {
-            role = Role.OPENING;
+            // The metadata may be older than the report, and still list a replica that a move has removed.
+            role = leaves ? Role.LEAVING : Role.OPENING;
         } else if (leader.isEmpty()) {
             role = Role.LEADERLESS;
         } else if (ofLeader.filter(claim -> claim.node().suspects(id)).isPresent()
@@ -193,7 +197,7 @@ public final class RaftGroups {
                         .isPresent()) {
             role = Role.CUT_OFF;
         } else {
-            role = Role.FOLLOWER;
+            role = leaves ? Role.LEAVING : Role.FOLLOWER;
         }
         // A new leader that has never reached a replica reports the whole log as its lag.
         return new Replica(

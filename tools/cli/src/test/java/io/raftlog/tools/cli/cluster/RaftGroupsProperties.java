@@ -101,9 +101,32 @@ class RaftGroupsProperties {
                         tuple("orders/3", Condition.UNDER_REPLICATED, List.of(Role.LEADER, Role.QUARANTINED)),
                         tuple("orders/4", Condition.UNDER_REPLICATED, List.of(Role.LEADER, Role.OPENING)),
                         tuple("orders/2", Condition.LAGGING, List.of(Role.LEADER, Role.FOLLOWER)),
-                        tuple("orders/1", Condition.MOVING, List.of(Role.LEADER, Role.FOLLOWER, Role.JOINING)),
+                        tuple("orders/1", Condition.MOVING, List.of(Role.LEADER, Role.LEAVING, Role.JOINING)),
                         tuple("metadata", Condition.HEALTHY, List.of(Role.LEADER, Role.FOLLOWER, Role.OBSERVER)),
                         tuple("orders/0", Condition.HEALTHY, List.of(Role.LEADER, Role.FOLLOWER)));
+    }
+
+    @Example
+    void aReplicaThatAMoveHasJustRemovedIsNotMissing() {
+        Topic topic = topic("orders", 1, 1, 2);
+        var move = new ReplicaMove(
+                new TopicPartition("orders", 0),
+                List.of(1, 2),
+                List.of(1, 3),
+                OptionalInt.of(3),
+                OptionalInt.of(2),
+                ReplicaMove.Phase.COPYING,
+                ReplicaMove.Reason.DRAIN);
+
+        assertThat(groups(
+                        topic,
+                        List.of(move),
+                        node(1).replica(topic, 0, 1, 1),
+                        node(2),
+                        node(3).replica(topic, 0, 1, 1)))
+                .filteredOn(group -> group.partition().isPresent())
+                .extracting(RaftGroup::condition, group -> roles(group).toList())
+                .containsExactly(tuple(Condition.MOVING, List.of(Role.LEADER, Role.LEAVING, Role.JOINING)));
     }
 
     private static List<RaftGroup> groups(Topic topic, List<ReplicaMove> moves, ScriptedNode... nodes) {
