@@ -30,13 +30,13 @@
         @if(record.headers().isEmpty())
           <p class="muted">This record has no headers.</p>
         @else
-          <table>
+          <div class="scroll headers"><table>
             <tbody>
               @for(RecordPage.Header header : record.headers())
-                <tr><th class="mono name" scope="row">${header.key()}</th><td class="mono name">@if(header.value().kind() == Rendered.Kind.BINARY)<span class="badge">hex</span> @endif@template.records.rendered(header.value(), "null")</td></tr>
+                <tr><th class="mono name" scope="row">${header.key()}</th><td class="mono name">@template.records.inline(header.value(), "null")</td></tr>
               @endfor
             </tbody>
-          </table>
+          </table></div>
         @endif
       </section>
     </div>

@@ -45,7 +45,7 @@
         @endfor
       </nav>
       @if(form.isLive())
-        <label><input id="tail-paused" type="checkbox">Pause</label>
+        <div class="tail-controls"><label><input id="tail-paused" type="checkbox">Pause</label><span class="badge ok live">● Live</span></div>
         <div id="tail" hidden hx-get="${rows.next()}" hx-include="#tail-cursor" hx-trigger="every 1s" hx-target="#records" hx-swap="afterbegin" hx-sync="this:drop"></div>
       @endif
     </div>

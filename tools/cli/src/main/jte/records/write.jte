@@ -5,7 +5,7 @@
 <div class="columns wide-first record-parts">
   <form class="card stack" method="post" action="${Links.to("topics", page.topic(), "records")}">
     <div class="row">
-      <label class="grow">Key<input class="mono" name="key" placeholder="no key" autocomplete="off" spellcheck="false"></label>
+      <label class="grow">Key<input class="mono" name="key" placeholder="no key" spellcheck="false" autofocus></label>
       <label>Partition (0 to ${page.partitions() - 1})<input name="partition" inputmode="numeric" placeholder="by key" size="14"></label>
     </div>
     <label>Value<textarea name="value" rows="9" spellcheck="false"></textarea></label>

@@ -31,6 +31,7 @@ public record Rendered(Kind kind, List<Token> tokens, int size, boolean isCut) {
     private static final int MAX_INDENT = 16;
 
     private static final int HEX_LINE_BYTES = 16;
+    private static final int HEX_CHARS_PER_BYTE = 3;
     private static final HexFormat HEX = HexFormat.ofDelimiter(" ");
     private static final Pattern BINARY = Pattern.compile("[\\x00-\\x08\\x0b\\x0c\\x0e-\\x1a\\x1c-\\x1f]");
     private static final Pattern NOT_LAYOUT = Pattern.compile("[^\\t\\r\\n]+");
@@ -61,7 +62,7 @@ public record Rendered(Kind kind, List<Token> tokens, int size, boolean isCut) {
         return of(bytes, MAX_BYTES, true);
     }
 
-    /** The first {@code maxBytes}, without added line breaks. */
+    /** The first {@code maxBytes}, without added line breaks. Hex shows fewer bytes, so that it is no longer than text. */
     public static Rendered compact(byte @Nullable [] bytes, int maxBytes) {
         return of(bytes, maxBytes, false);
     }
@@ -80,7 +81,10 @@ public record Rendered(Kind kind, List<Token> tokens, int size, boolean isCut) {
                 .isError();
         text.flip();
         if (!isUtf8 || BINARY.matcher(text).find()) {
-            return plain(Kind.BINARY, multiline ? hexDump(bytes, shown) : HEX.formatHex(bytes, 0, shown), bytes, isCut);
+            int hexBytes = Math.min(shown, maxBytes / HEX_CHARS_PER_BYTE);
+            return multiline
+                    ? plain(Kind.BINARY, hexDump(bytes, shown), bytes, isCut)
+                    : plain(Kind.BINARY, HEX.formatHex(bytes, 0, hexBytes), bytes, hexBytes < bytes.length);
         } else if (isJson(bytes)) {
             return new Rendered(Kind.JSON, jsonTokens(text, multiline), bytes.length, isCut);
         }

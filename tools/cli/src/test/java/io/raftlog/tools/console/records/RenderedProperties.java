@@ -69,6 +69,14 @@ class RenderedProperties {
         assertThat(text(rendered)).isEqualTo("€".repeat(Rendered.MAX_BYTES / 3));
     }
 
+    @Property
+    void hexInAListIsNoLongerThanText(@ForAll @IntRange(min = 1, max = 400) int size) {
+        Rendered rendered = Rendered.compact(new byte[size], 300);
+
+        assertThat(text(rendered)).hasSizeLessThanOrEqualTo(300);
+        assertThat(rendered.isCut()).isEqualTo(text(rendered).split(" ", -1).length < size);
+    }
+
     @Example
     void hostileJsonStaysSmall() {
         Rendered nested = full("[".repeat(900) + "1,".repeat(Rendered.MAX_BYTES) + "1" + "]".repeat(900));
