@@ -2,7 +2,7 @@
 @param Exchange.Failure failure
 @template.parts.report(failure.error())
 @if(failure.retries())
-  <p class="muted" data-reload-on-success>This page opens as soon as the cluster responds.</p>
+  <p class="muted" data-reload-on-success>This page tries again by itself.</p>
 @else
   <p><button type="button" data-back>Go back</button></p>
 @endif

@@ -48,7 +48,7 @@
       <label class="grow">Writes topics <input name="writes" placeholder="orders.*"></label>
       <label class="grow">Reads topics <input name="reads" placeholder="payments"></label>
       <label class="grow">In groups <input name="group" placeholder="shop"></label>
-      <button class="primary">Plan</button>
+      <button class="primary">Plan the user</button>
     </div>
   </form>
 @endif

@@ -41,11 +41,11 @@
 </section>
 <form class="card stack">
   <h2>Check a permission</h2>
-  <div class="row">@template.users.action()<button>Check</button></div>
+  <div class="row">@template.users.action(view.question())<button>Check</button></div>
   @if(view.decision().isPresent())
     !{var decision = view.decision().get();}
     <div class="callout ${decision.allowed() ? "ok" : "bad"}" role="status">
-      <p><strong>${decision.allowed() ? "Allowed." : "Denied."}</strong> ${name} may ${decision.allowed() ? "" : "not "}${view.question()}.</p>
+      <p><strong>${decision.allowed() ? "Allowed." : "Denied."}</strong> ${name} may ${decision.allowed() ? "" : "not "}${view.question().words()}.</p>
       <p class="advice">${decision.rule().map(acl -> "By the rule: " + AclView.of(acl).sentence()).orElse(decision.superuser() ? "It is a superuser." : "No rule allows it.")}</p>
     </div>
   @endif
@@ -55,9 +55,9 @@
     <h2>Add a rule <span class="muted">A name that ends in * is a prefix. The cluster has no name.</span></h2>
     <div class="row">
       <label>Rule <select name="permission"><option>allow</option><option>deny</option></select></label>
-      @template.users.action()
+      @template.users.action(UserPages.Action.NONE)
       <label>From <input name="host" placeholder="any address"></label>
-      <button class="primary">Plan</button>
+      <button class="primary">Plan the rule</button>
     </div>
   </form>
   @if(view.user().account().isPresent())

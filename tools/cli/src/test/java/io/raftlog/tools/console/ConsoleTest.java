@@ -243,8 +243,8 @@ class ConsoleTest {
                 "orders.eu",
                 "apply",
                 "true");
-        assertThat(text(console.page("/users/shop?operation=write&type=topic&name=orders.eu")))
-                .contains("Denied.");
+        assertThat(console.page("/users/shop?operation=write&type=topic&name=orders.eu"))
+                .contains("Denied.", "<option selected>write<", "value=\"orders.eu\" placeholder");
         assertThat(text(console.page("/users/shop?operation=write&type=topic&name=orders.us")))
                 .contains("Allowed.");
         console.post(

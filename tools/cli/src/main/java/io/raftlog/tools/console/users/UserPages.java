@@ -49,14 +49,23 @@ public final class UserPages {
     /** The view of {@code users/list.jte}. */
     public record Users(Identity caller, Paging<Row> rows, String filter, boolean mayChange) {}
 
+    /** The fields of {@code users/action.jte}, as they were typed. */
+    public record Action(String operation, String type, String name) {
+        public static final Action NONE = new Action("", "", "");
+
+        public String words() {
+            return String.join(" ", operation, type, name).strip();
+        }
+    }
+
     /**
      * The view of {@code users/user.jte}.
      *
      * @param rules also those for all users
-     * @param question what was asked to be explained, in words
+     * @param question what was asked to be explained
      */
     public record Details(
-            Row user, Paging<Acl> rules, String question, Optional<AccessDecision> decision, boolean mayChange) {}
+            Row user, Paging<Acl> rules, Action question, Optional<AccessDecision> decision, boolean mayChange) {}
 
     /** The view of {@code users/password.jte}. */
     public record NewPassword(String user, String password) {}
@@ -104,14 +113,11 @@ public final class UserPages {
         String name = request.path("user");
         List<Acl> acls = request.await(security(request).listAcls());
         Row user = rows(request, acls).getOrDefault(name, new Row(name, Optional.empty(), 0));
-        String question = "";
+        var question = new Action(request.param("operation"), request.param("type"), request.param("name"));
         Optional<AccessDecision> decision = Optional.empty();
-        if (!request.param("operation").isEmpty()) {
-            Acl.ResourceType type = type(request);
-            question = String.join(" ", request.param("operation"), request.param("type"), request.param("name"))
-                    .strip();
-            decision = Optional.of(
-                    request.await(security(request).explain(name, "", operation(request), type, resource(request))));
+        if (!question.operation().isEmpty()) {
+            decision = Optional.of(request.await(
+                    security(request).explain(name, "", operation(request), type(request), resource(request))));
         }
         var view = new Details(
                 user, Paging.of(request, AclCommand.applyingTo(name, acls)), question, decision, request.mayChange());

@@ -57,9 +57,10 @@ public final class Exchange {
      * The view of {@code login.jte}.
      *
      * @param next the page to open after the login
+     * @param user the name of the failed attempt; empty if there is none
      * @param error null before the first attempt
      */
-    public record Login(String next, @Nullable ErrorReport error) {}
+    public record Login(String next, String user, @Nullable ErrorReport error) {}
 
     /**
      * The view of {@code error.jte}.
@@ -183,7 +184,7 @@ public final class Exchange {
             return Optional.of(logIn(first(form, "user"), first(form, "password"), first(form, "next")));
         }
         if (session == null) {
-            return Optional.of(loginPage(isGet ? url : "/", null));
+            return Optional.of(loginPage(isGet ? url : "/", "", null));
         }
         if (!isGet && path.equals("/logout")) {
             site.sessions().end(session);
@@ -204,15 +205,15 @@ public final class Exchange {
             setCookie("session", site.sessions().logIn(user, password));
             return new Response.Redirect(target, "");
         } catch (RuntimeException e) {
-            return loginPage(target, ErrorReport.of(e));
+            return loginPage(target, user, ErrorReport.of(e));
         }
     }
 
-    private Response.Content loginPage(String next, @Nullable ErrorReport error) {
+    private Response.Content loginPage(String next, String user, @Nullable ErrorReport error) {
         showsNavigation = false;
         session = null;
         // A poll makes its page reload, so that the form appears there.
-        return render(error == null ? 200 : 403, Response.page("Log in", "login.jte", new Login(next, error), ""))
+        return render(error == null ? 200 : 403, Response.page("Log in", "login.jte", new Login(next, user, error), ""))
                 .with("HX-Refresh", "true");
     }
 
@@ -278,7 +279,7 @@ public final class Exchange {
                 site.sessions().end(session);
             }
             // There is no challenge, because a browser would then keep the password and send it for other sites.
-            return isApi ? error(401, error) : loginPage(isGet ? url : "/", error);
+            return isApi ? error(401, error) : loginPage(isGet ? url : "/", "", error);
         }
         return error(status(error), error);
     }
@@ -300,7 +301,7 @@ public final class Exchange {
         String title = switch (status) {
             case 403 -> "Not allowed";
             case 404 -> "Not found";
-            case 503 -> "The cluster does not respond";
+            case 503 -> error.code().equals(ErrorCode.BUSY.label()) ? "Busy" : "The cluster does not respond";
             default -> "That did not work";
         };
         boolean retries = isGet && status == 503;

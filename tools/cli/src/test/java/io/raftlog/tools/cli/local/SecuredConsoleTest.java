@@ -96,6 +96,7 @@ class SecuredConsoleTest {
 
             assertThat(response.statusCode()).as(user).isEqualTo(403);
             assertThat(response.headers().firstValue("Set-Cookie")).isEmpty();
+            assertThat(response.body()).contains("name=\"user\" value=\"" + user + "\"");
         }
     }
 
