@@ -4,7 +4,7 @@
 @import io.raftlog.tools.console.watch.ClusterSnapshot
 @import io.raftlog.tools.console.web.*
 @param Overview view
-!{var health = view.health(); var cluster = view.cluster();}
+!{var health = view.health(); var cluster = view.cluster(); boolean unknown = cluster.nodes().stream().allMatch(ClusterSnapshot.Reading::silent);}
 <div id="overview" class="stack" hx-swap-oob="morph">
   @if(cluster.denied())
     <div class="callout"><p>The status of the nodes needs the permission Describe on the cluster. <a href="/topics">Your topics</a> do not.</p></div>
@@ -24,11 +24,11 @@
       </ul></div>
     @endif
     <dl class="stats">
-      <div><dt>Written</dt><dd>${view.rate()} <small>records/s</small></dd></div>
+      <div><dt>Written</dt><dd>${unknown ? "–" : view.rate()} <small>records/s</small></dd></div>
       <div><dt>Nodes ready</dt><dd>${health.nodesReady()} <small>of ${health.nodes()}</small></dd></div>
       <div><dt>Topics</dt><dd>${Units.count(cluster.topics().size())}</dd></div>
       <div><dt>Partitions</dt><dd>${Units.count(view.partitions())}</dd></div>
-      <div><dt>Stored</dt><dd>${Units.bytes(view.totalBytes())} <small>on leaders</small></dd></div>
+      <div><dt>Stored</dt><dd>${unknown ? "–" : Units.bytes(view.totalBytes())} <small>on leaders</small></dd></div>
     </dl>
     <div class="columns wide-first">
       <section class="card">
@@ -71,8 +71,8 @@
             @for(Topic topic : view.busiestTopics())
               <tr>
                 <td class="name"><a href="${Links.to("topics", topic.name())}">${topic.name()}</a></td>
-                <td class="num">${cluster.denied() ? "–" : Chart.abbreviate(cluster.rates().of(topic.name()))}</td>
-                <td class="num">${cluster.denied() ? "–" : Units.bytes(view.bytesOf(topic))}</td>
+                <td class="num">${unknown ? "–" : Chart.abbreviate(cluster.rates().of(topic.name()))}</td>
+                <td class="num">${unknown ? "–" : Units.bytes(view.bytesOf(topic))}</td>
               </tr>
             @endfor
           </tbody>

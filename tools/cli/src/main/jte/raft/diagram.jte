@@ -36,7 +36,7 @@
   @for(String suspicion : suspicions.stream().limit(3).toList())
     <li class="bad">${suspicion}</li>
   @else
-    <li>No node suspects another.</li>
+    <li>${picture.isAllSilent() ? "Suspicions are unknown, because no node responds." : "No node suspects another."}</li>
   @endfor
   @if(suspicions.size() > 3)<li>And ${suspicions.size() - 3} more.</li>@endif
 </ul>

@@ -5,13 +5,13 @@
 !{RaftPicture picture = view.picture(); int all = picture.groups().size(); long led = picture.betterThan(Condition.NO_LEADER); long whole = picture.betterThan(Condition.UNDER_REPLICATED); ElectionWave failover = picture.lastFailover().orElse(null);}
 @if(view.topic().isEmpty())
   <div id="raft" class="stack" hx-swap-oob="morph">
-    @if(picture.nodes().stream().allMatch(RaftPicture.Node::silent))
+    @if(picture.isAllSilent())
       <div class="callout bad"><p><strong>No node responds to the console.</strong> The groups may have leaders that it cannot see.</p></div>
     @endif
     <dl class="stats raft-stats">
       <div><dt>Groups with a leader</dt><dd class="${led < all ? "bad" : null}">${Units.count(led)} <small>of ${Units.count(all)}</small></dd></div>
       <div><dt>With all their replicas</dt><dd class="${whole < all ? "warn" : null}">${Units.count(whole)} <small>of ${Units.count(all)}</small></dd></div>
-      <div><dt>Largest lag</dt><dd>${Units.count(picture.largestLag())} <small>log ${picture.largestLag() == 1 ? "entry" : "entries"}</small></dd></div>
+      <div><dt>Largest lag</dt><dd>${picture.isAllSilent() ? "–" : Units.count(picture.largestLag())} <small>log ${picture.largestLag() == 1 ? "entry" : "entries"}</small></dd></div>
       <div title="From the last heartbeat of the failed node until the last of its groups had a new leader"><dt>Last failover took</dt>
         @if(failover == null)
           <dd>– <small>none reported</small></dd>

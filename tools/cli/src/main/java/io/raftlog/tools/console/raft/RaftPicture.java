@@ -147,6 +147,10 @@ public record RaftPicture(Instant time, List<Node> nodes, List<RaftGroup> groups
         return racks.keySet().equals(Set.of("")) ? Collections.emptySortedMap() : racks;
     }
 
+    public boolean isAllSilent() {
+        return nodes.stream().allMatch(Node::silent);
+    }
+
     public long largestLag() {
         return groups.stream()
                 .flatMap(group -> group.replicas().values().stream())

@@ -5,6 +5,9 @@ import static io.raftlog.tools.cli.cluster.ScriptedNode.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import gg.jte.ContentType;
+import gg.jte.TemplateEngine;
+import gg.jte.output.StringOutput;
 import io.raftlog.client.admin.Election.Cause;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.protocol.StatusLimits;
@@ -107,6 +110,20 @@ class RaftPictureProperties {
 
         assertThat(timeline.x(event)).isBetween(0.0, 100.0);
         assertThat(timeline.x(event.minusSeconds(earlierBy))).isBetween(0.0, timeline.x(event));
+    }
+
+    @Example
+    void theDiagramSaysWhoSuspectsWhomAndClaimsNothingIfNoNodeResponds() {
+        assertThat(diagram(node(1), node(2))).contains("No node suspects another");
+        assertThat(diagram(node(1).silent(true), node(2).suspects(1), node(3).suspects(1)))
+                .contains("Node 1 is suspected by nodes 2 and 3");
+        assertThat(diagram(node(1).silent(true), node(2).silent(true))).contains("Suspicions are unknown");
+    }
+
+    private static String diagram(ScriptedNode... nodes) {
+        var html = new StringOutput();
+        TemplateEngine.createPrecompiled(ContentType.Html).render("raft/diagram.jte", picture(List.of(), nodes), html);
+        return html.toString();
     }
 
     private static RaftPicture picture(List<Topic> topics, ScriptedNode... nodes) {
