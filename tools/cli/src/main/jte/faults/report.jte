@@ -33,7 +33,7 @@
 <section class="card stack">
   <h2>Timeline</h2>
   <div class="scroll" tabindex="0"><img class="verify-timeline" src="${Links.to("verify", view.name(), "timeline.svg")}" alt="The faults of the table below, and the acknowledged sends per second"></div>
-  <p class="muted">A fault's bar is dark while it lasts, and light until the cluster has recovered. Below are the acknowledged sends per second. A mark under the axis shows unknown outcomes.</p>
+  <p class="muted">A fault's bar is solid while it lasts, and faint until the cluster has recovered. Below are the acknowledged sends per second. A mark under the axis shows unknown outcomes.</p>
 </section>
 <section class="card">
   <h2>Faults</h2>

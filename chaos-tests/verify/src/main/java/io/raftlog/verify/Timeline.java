@@ -16,7 +16,8 @@ record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second
     private static final int WIDTH = 1_000;
     private static final int ROW = 18;
     private static final int GRAPH = 140;
-    private static final int TOP = 24;
+    private static final int TOP = 8;
+    private static final int RIGHT = 24;
 
     Timeline {
         faults = List.copyOf(faults);
@@ -26,16 +27,11 @@ record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second
     String svg() {
         List<String> rows = List.copyOf(
                 new TreeSet<>(faults.stream().map(InjectedFault::kind).toList()));
-        int graphTop = TOP + rows.size() * ROW + ROW;
+        int graphTop = TOP + rows.size() * ROW + 2 * ROW;
         int height = graphTop + GRAPH + 2 * ROW;
-        StringBuilder svg = new StringBuilder(String.format(
-                Locale.ROOT,
-                "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%d\" height=\"%d\" font-family=\"sans-serif\""
-                        + " font-size=\"11\">%n<rect width=\"100%%\" height=\"100%%\" fill=\"white\"/>%n",
-                LEFT + WIDTH + 20,
-                height));
+        StringBuilder svg = new StringBuilder(head(LEFT + WIDTH + RIGHT, height));
         for (int row = 0; row < rows.size(); row++) {
-            text(svg, 8, TOP + row * ROW + 12, rows.get(row));
+            text(svg, LEFT - 8, TOP + row * ROW + 11, "end", rows.get(row));
         }
         for (InjectedFault fault : faults) {
             bar(svg, fault, TOP + rows.indexOf(fault.kind()) * ROW);
@@ -45,12 +41,24 @@ record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second
         return svg.append("</svg>\n").toString();
     }
 
-    /** Draws a fault as a bar: dark while the fault lasts, then light until the cluster has recovered. */
+    /** The colours are the console's. A viewer that ignores the style sheet draws the light ones. */
+    private static String head(int width, int height) {
+        return String.format(Locale.ROOT, """
+            <svg xmlns="http://www.w3.org/2000/svg" width="%1$d" height="%2$d" viewBox="0 0 %1$d %2$d" \
+            font-family="Inter, system-ui, sans-serif" font-size="12" fill="#5d6877">
+            <style>@media (prefers-color-scheme: dark) {
+            svg { fill: #98a3b3 } line { stroke: #2a313c } .paper { fill: #161b22 } .acks { fill: #3fd0bd }
+            }</style>
+            <rect class="paper" width="100%%" height="100%%" fill="white"/>
+            """, width, height);
+    }
+
+    /** Draws a fault as a bar: solid while the fault lasts, then faint until the cluster has recovered. */
     private void bar(StringBuilder svg, InjectedFault fault, int y) {
         double from = x(fault.beganNanos());
         double healed = x(fault.healedNanos());
         double recovered = x(fault.recoveredNanos());
-        String colour = fault.problem().isEmpty() ? fault.effective() ? "#c0504d" : "#bbbbbb" : "#7030a0";
+        String colour = fault.problem().isEmpty() ? fault.effective() ? "#d6454f" : "#98a3b3" : "#9a5fe0";
         svg.append("<g><title>")
                 .append(escaped(fault.fault() + " " + fault.problem()))
                 .append("</title>");
@@ -73,16 +81,28 @@ record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second
 
     private void graph(StringBuilder svg, int top) {
         int peak = seconds.stream().mapToInt(AckRate.Second::acknowledged).max().orElse(0);
-        text(svg, 8, top + 12, peak + " acks/s");
+        int step = step(peak, 4);
+        int limit = Math.max(1, (peak + step - 1) / step) * step;
+        text(svg, LEFT, top - 10, "start", "acknowledged sends/s");
+        for (int value = 0; value <= limit; value += step) {
+            int y = top + GRAPH - GRAPH * value / limit;
+            svg.append(String.format(
+                    Locale.ROOT,
+                    "<line x1=\"%d\" x2=\"%d\" y1=\"%d\" y2=\"%3$d\" stroke=\"#e1e5ea\"/>%n",
+                    LEFT,
+                    LEFT + WIDTH,
+                    y));
+            text(svg, LEFT - 8, y + 4, "end", Integer.toString(value));
+        }
         for (int i = 0; i < seconds.size(); i++) {
             AckRate.Second second = seconds.get(i);
             double x = LEFT + (double) WIDTH * i / length();
             double width = Math.max(0.5, (double) WIDTH / length() - 0.5);
-            double height = peak == 0 ? 0 : (double) GRAPH * second.acknowledged() / peak;
+            double height = (double) GRAPH * second.acknowledged() / limit;
             svg.append(String.format(
                     Locale.ROOT,
-                    "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" fill=\"#4f81bd\"><title>%d s: %d"
-                            + " acknowledged, %d unknown</title></rect>%n",
+                    "<rect class=\"acks\" x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" fill=\"#0f766e\">"
+                            + "<title>%d s: %d acknowledged, %d unknown</title></rect>%n",
                     x,
                     top + GRAPH - height,
                     width,
@@ -93,7 +113,7 @@ record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second
             if (second.unknown() > 0) {
                 svg.append(String.format(
                         Locale.ROOT,
-                        "<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"6\" fill=\"#ff8000\"/>%n",
+                        "<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"6\" fill=\"#e09a1a\"/>%n",
                         x,
                         top + GRAPH,
                         width));
@@ -102,9 +122,20 @@ record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second
     }
 
     private void axis(StringBuilder svg, int y) {
-        int step = Math.max(1, length() / 10);
+        int step = step(length(), 12);
         for (int second = 0; second <= length(); second += step) {
-            text(svg, LEFT + WIDTH * second / length(), y + 2 * ROW - 8, second + " s");
+            text(svg, LEFT + WIDTH * second / length(), y + 2 * ROW - 12, "middle", second + " s");
+        }
+    }
+
+    /** The smallest distance of ticks that is 1, 2 or 5 times a power of ten, and covers the range in this many steps. */
+    private static int step(int range, int maxSteps) {
+        for (int power = 1; ; power *= 10) {
+            for (int factor : List.of(1, 2, 5)) {
+                if ((long) factor * power * maxSteps >= range) {
+                    return factor * power;
+                }
+            }
         }
     }
 
@@ -120,8 +151,8 @@ record Timeline(long beganNanos, List<InjectedFault> faults, List<AckRate.Second
         return (int) Math.max(Math.max(1, seconds.size()), Math.ceil((last - beganNanos) / 1e9));
     }
 
-    private static void text(StringBuilder svg, int x, int y, String text) {
-        svg.append("<text x=\"%d\" y=\"%d\">%s</text>%n".formatted(x, y, escaped(text)));
+    private static void text(StringBuilder svg, int x, int y, String anchor, String text) {
+        svg.append("<text x=\"%d\" y=\"%d\" text-anchor=\"%s\">%s</text>%n".formatted(x, y, anchor, escaped(text)));
     }
 
     private static String escaped(String text) {

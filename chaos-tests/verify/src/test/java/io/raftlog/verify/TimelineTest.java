@@ -6,10 +6,12 @@ import java.io.StringReader;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.Document;
 import org.w3c.dom.Element;
+import org.w3c.dom.NodeList;
 import org.xml.sax.InputSource;
 
 class TimelineTest {
@@ -51,6 +53,17 @@ class TimelineTest {
 
         // The rectangles are the background, one bar for each of the three seconds, and one mark.
         assertThat(drawn.getElementsByTagName("rect").getLength()).isEqualTo(1 + 3 + 1);
+    }
+
+    @Test
+    void bothAxesHaveRoundTicksThatCoverTheRun() throws Exception {
+        NodeList texts = draw(new Timeline(0, List.of(), Collections.nCopies(131, new AckRate.Second(43, 0))))
+                .getElementsByTagName("text");
+
+        assertThat(IntStream.range(0, texts.getLength())
+                        .mapToObj(i -> texts.item(i).getTextContent()))
+                .containsSequence("acknowledged sends/s", "0", "20", "40", "60", "0 s", "20 s")
+                .endsWith("120 s");
     }
 
     @Test

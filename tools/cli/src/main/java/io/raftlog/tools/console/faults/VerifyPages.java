@@ -99,7 +99,7 @@ public final class VerifyPages {
             // An image runs no script. The two headers cover a visitor who opens the link by itself.
             return new Response.Content(200, "image/svg+xml", folder.read(ReportFolder.TIMELINE))
                     .with("Content-Disposition", "attachment")
-                    .with("Content-Security-Policy", "sandbox; default-src 'none'");
+                    .with("Content-Security-Policy", "sandbox; default-src 'none'; style-src 'unsafe-inline'");
         } catch (IOException e) {
             throw unreadable(e);
         }

@@ -90,7 +90,18 @@ class LocalPagesTest {
         assertThat(text("/verify")).contains("7-1", "invalid", "1,234");
         assertThat(text("/verify/7-1")).contains("lost-acked: 2×", "kill <b>node 2", "raftlog verify --seed 7");
         assertThat(get("/verify/7-1").body()).doesNotContain("<b>");
-        assertThat(get("/verify/7-1/timeline.svg").body()).isEqualTo("<svg/>");
+    }
+
+    @Test
+    void aTimelineThatIsOpenedByItselfRunsNoScript() throws Exception {
+        writeReport(reports.resolve("7-1"));
+
+        HttpResponse<String> timeline = get("/verify/7-1/timeline.svg");
+
+        assertThat(timeline.body()).isEqualTo("<svg/>");
+        assertThat(timeline.headers().firstValue("Content-Disposition")).contains("attachment");
+        assertThat(timeline.headers().firstValue("Content-Security-Policy").orElseThrow())
+                .startsWith("sandbox; default-src 'none'");
     }
 
     @Test
