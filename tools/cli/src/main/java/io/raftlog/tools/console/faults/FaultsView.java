@@ -155,6 +155,7 @@ public record FaultsView(
                         .map(Duration::ofSeconds)
                         .filter(window -> window.compareTo(span) >= 0)
                         .findFirst()
-                        .orElse(WriterRun.MAX_DURATION));
+                        .orElse(WriterRun.MAX_DURATION),
+                run.phase() == WriterRun.Phase.FINISHED ? "end" : "now");
     }
 }

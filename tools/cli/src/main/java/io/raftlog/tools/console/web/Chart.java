@@ -21,8 +21,9 @@ import java.util.stream.Stream;
  * @param unit of the values, such as {@code records/s}
  * @param points oldest first; those before the window are left out
  * @param window the time that the chart shows, up to {@code now}
+ * @param nowLabel the label of the right edge
  */
-public record Chart(String unit, List<Point> points, List<Mark> marks, Instant now, Duration window) {
+public record Chart(String unit, List<Point> points, List<Mark> marks, Instant now, Duration window, String nowLabel) {
     private static final int TICKS = 4;
 
     /** The line is interrupted where nobody has looked for this long. */
@@ -40,6 +41,10 @@ public record Chart(String unit, List<Point> points, List<Mark> marks, Instant n
         Instant start = now.minus(window);
         points = points.stream().filter(point -> !point.time().isBefore(start)).toList();
         marks = marks.stream().filter(mark -> !mark.time().isBefore(start)).toList();
+    }
+
+    public Chart(String unit, List<Point> points, List<Mark> marks, Instant now, Duration window) {
+        this(unit, points, marks, now, window, "now");
     }
 
     /** Returns a chart whose window grows with its points, so that the first seconds are not a speck. */
@@ -90,8 +95,8 @@ public record Chart(String unit, List<Point> points, List<Mark> marks, Instant n
                 .toList();
     }
 
-    private static String ago(long seconds) {
-        return seconds == 0 ? "now" : seconds % 60 == 0 ? "−" + seconds / 60 + " min" : "−" + seconds + " s";
+    private String ago(long seconds) {
+        return seconds == 0 ? nowLabel : seconds % 60 == 0 ? "−" + seconds / 60 + " min" : "−" + seconds + " s";
     }
 
     /** Formats a value with three digits and an SI prefix, like {@code 1.25k}. */
@@ -141,7 +146,7 @@ public record Chart(String unit, List<Point> points, List<Mark> marks, Instant n
     public String description() {
         return points.isEmpty()
                 ? "no values yet"
-                : abbreviate(points.get(points.size() - 1).value()) + " " + unit + " now, at most "
+                : abbreviate(points.get(points.size() - 1).value()) + " " + unit + " (" + nowLabel + "), at most "
                         + abbreviate(
                                 points.stream().mapToDouble(Point::value).max().orElseThrow());
     }
