@@ -13,10 +13,13 @@ class AckTimelineTest {
 
     @Test
     void anotherPartitionDoesNotHideAPause() {
-        steady(0, 0, 2_000);
+        for (long atMs = 0; atMs <= 4_000; atMs += 10) {
+            timeline.acknowledged(1, atMs);
+            if (atMs <= 2_000 || atMs >= 2_400) {
+                timeline.acknowledged(0, atMs);
+            }
+        }
         timeline.mark("node 1 down", 2_100);
-        steady(0, 2_400, 4_000);
-        steady(1, 0, 4_000);
 
         assertThat(timeline.snapshot(4_000).longestPause()).isEqualTo(Duration.ofMillis(400));
     }
