@@ -2,6 +2,7 @@ package io.raftlog.common;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -42,7 +43,8 @@ public final class Futures {
             done = done.thenCompose(previous -> all(batch.stream().map(action).toList()))
                     .thenAccept(results::addAll);
         }
-        return done.thenApply(all -> List.copyOf(results));
+        // List.copyOf would refuse the null that a future of Void completes with.
+        return done.thenApply(all -> Collections.unmodifiableList(results));
     }
 
     /** Like {@code source.thenApply(mapper)}, but cancelling the result also cancels the source. */
