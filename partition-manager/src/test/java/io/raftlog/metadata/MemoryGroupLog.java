@@ -24,6 +24,10 @@ public final class MemoryGroupLog {
     private record Proposal(Command command, CompletableFuture<MetadataReply> reply) {}
 
     public final LatestMetadata images = new LatestMetadata();
+
+    /** The number of times that a leader has asked a majority to confirm its leadership. */
+    public int confirmations;
+
     private final MetadataState state = new MetadataState();
     private final Deque<Proposal> proposals = new ArrayDeque<>();
     private long changes;
@@ -125,6 +129,7 @@ public final class MemoryGroupLog {
 
         @Override
         public CompletableFuture<Void> confirmLeadership() {
+            confirmations++;
             return deposed
                     ? CompletableFuture.failedFuture(new IllegalStateException("deposed"))
                     : CompletableFuture.completedFuture(null);

@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.group.Assignments;
 import io.raftlog.broker.group.GroupCoordinator;
+import io.raftlog.broker.group.GroupCoordinator.GroupWithOffsets;
 import io.raftlog.broker.group.GroupOffsets;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.LeaderQueries;
@@ -37,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * read. For a partition without a committed offset, lag is measured from the log start, because a group that starts
  * anywhere else commits its start position before it reads. If the lag of any partition is unknown, the total is unknown.
  *
- * <p>The groups share the queries to the leaders. So records that are written during the request may not count.
+ * <p>The groups share one confirmation of leadership, and the queries to the leaders. So records that are written during
+ * the request may not count.
  *
  * <p>Thread-safe.
  */
@@ -46,7 +48,7 @@ final class GroupLagQuery {
 
     private static final int MAX_PARTITIONS_IN_FLIGHT = 128;
 
-    private final GroupCoordinator coordinator;
+    private final Function<String, CompletableFuture<GroupWithOffsets>> groups;
     private final MetadataAccess metadata;
     private final LeaderQueries leaders;
     private final CatchUpEstimator estimator;
@@ -65,7 +67,7 @@ final class GroupLagQuery {
             CatchUpEstimator estimator,
             boolean allGroups,
             long maxRows) {
-        this.coordinator = coordinator;
+        this.groups = coordinator.reader();
         this.metadata = metadata;
         this.leaders = new MemoizedLeaderQueries(leaders);
         this.estimator = estimator;
@@ -78,10 +80,7 @@ final class GroupLagQuery {
         if (exceeded.isPresent()) {
             return new RequestException(exceeded.get()).toFuture();
         }
-        return coordinator
-                .describe(groupId)
-                .thenCombine(coordinator.offsets(groupId, Optional.empty()), this::lag)
-                .thenCompose(Function.identity());
+        return groups.apply(groupId).thenCompose(read -> lag(read.group(), read.offsets()));
     }
 
     /** Counts visited partitions or members. Returns the refusal if the request has exceeded its limit. */

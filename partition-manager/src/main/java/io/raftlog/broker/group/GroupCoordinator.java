@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * The coordinator of consumer groups. Its state is replicated by the metadata group, and only the coordinator on that
@@ -37,6 +38,8 @@ public interface GroupCoordinator {
 
     /** The member epoch with which a static member leaves and keeps its partitions until its session expires. */
     int STATIC_LEAVE_EPOCH = -2;
+
+    record GroupWithOffsets(GroupInfo group, GroupOffsets offsets) {}
 
     /**
      * Handles a heartbeat that has already been validated. The response has {@link #LEAVE_EPOCH} if the member has
@@ -75,6 +78,13 @@ public interface GroupCoordinator {
 
     /** Describes the group. The field {@code coordinator_id} is not set. */
     CompletableFuture<GroupInfo> describe(String groupId);
+
+    /**
+     * Returns a function that reads a group by its id, like {@link #describe} and {@link #offsets} together. All its reads
+     * share one confirmation of leadership, which takes a round trip to a majority. So they may miss what another
+     * coordinator commits after this call, and the function serves one request.
+     */
+    Function<String, CompletableFuture<GroupWithOffsets>> reader();
 
     /** The group's rebalances, newest first. */
     CompletableFuture<List<Rebalance>> history(String groupId);

@@ -271,6 +271,16 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     }
 
     @Override
+    public Function<String, CompletableFuture<GroupWithOffsets>> reader() {
+        CompletableFuture<Void> leadership = translate("", () -> false, confirmLeadership());
+        return groupId -> leadership.thenCompose(confirmed -> read(
+                groupId,
+                "describe-with-offsets",
+                (operations, end) -> new GroupWithOffsets(
+                        operations.describe(groupId, end), operations.offsets(groupId, Optional.empty(), end))));
+    }
+
+    @Override
     public CompletableFuture<List<Rebalance>> history(String groupId) {
         return read(groupId, "history", (operations, end) -> operations.history(groupId, end));
     }

@@ -4,6 +4,7 @@ import static io.raftlog.broker.group.hosted.SimulatedGroups.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.api.CallerView;
+import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.protocol.ErrorCode;
@@ -116,6 +117,26 @@ class GroupLagTest {
 
         assertThat(lags).hasSize(1_200).extracting(GroupLag::getRecords).containsOnly(records);
         assertThat(logs.queries).isPositive().isEqualTo(queriesOfOne);
+    }
+
+    @Test
+    void groupsShareOneConfirmationOfLeadership() {
+        IntStream.range(0, 600).forEach(i -> groups.await(groups.commit("g" + i, List.of(groups.offset(0, 12)))));
+        groups.log.confirmations = 0;
+
+        assertThat(allByTopic()).hasSize(600).noneMatch(GroupLag::hasError);
+        assertThat(groups.log.confirmations).isOne();
+    }
+
+    @Test
+    void aDeposedCoordinatorReportsNoLag() {
+        groups.await(groups.commit(GROUP, List.of(groups.offset(0, 12))));
+        GroupHandler former = groups.handler(logs);
+        groups.failOver(0, false);
+
+        var lags = former.lag(GetGroupLagRequest.newBuilder().addGroupIds(GROUP).build(), CallerView.UNRESTRICTED);
+
+        assertThat(groups.await(lags).getGroups(0).getError().getCode()).isEqualTo(ErrorCode.NOT_COORDINATOR.id());
     }
 
     private List<GroupLag> allByTopic() {
