@@ -59,7 +59,7 @@
     </div>
   @endif
   <div class="columns">
-    @template.groups.behind(view.groups(), Overview.MAX_ROWS)
+    @template.groups.behind(view.lags(), Overview.MAX_ROWS)
     <section class="card">
       <h2>Busiest topics <a href="/topics">All topics</a></h2>
       @if(cluster.topics().isEmpty())

@@ -1,14 +1,14 @@
-@import io.raftlog.client.admin.GroupLagListing
 @import io.raftlog.tools.console.groups.GroupRow
+@import io.raftlog.tools.console.watch.GroupLags
 @import java.util.List
-@import java.util.Optional
-@param Optional<List<GroupLagListing>> groups
+@param GroupLags lags
 @param int maxRows
+!{var groups = lags.groups();}
 !{var rows = GroupRow.totals(groups.orElse(List.of())).filter(GroupRow::lags).sorted(GroupRow.BY_TIME).limit(maxRows).toList();}
 <section class="card">
   <h2>Groups furthest behind <a href="/groups">All groups</a></h2>
   @if(groups.isEmpty())
-    <div class="empty"><p>Waiting for the group coordinator.</p></div>
+    @template.groups.waiting(lags)
   @elseif(groups.get().isEmpty())
     <div class="empty"><p>There is no consumer group yet.</p>@template.parts.command("raftlog consume orders -g billing")</div>
   @elseif(rows.isEmpty())

@@ -12,6 +12,9 @@
   @if(!view.topic().isEmpty())
     <p class="callout">The groups that read <a href="${Links.to("topics", view.topic())}">${Cells.id(view.topic())}</a>, with their lag in that topic. <a href="/groups">Show all groups</a></p>
   @endif
+  @if(!view.age().isZero())
+    <p class="muted">As of ${view.age().toSeconds()} s ago. A list this long is updated less often.</p>
+  @endif
   @if(view.matches().isEmpty())
     <div class="card empty">
       @if(!view.filter().isEmpty() || !view.topic().isEmpty())

@@ -60,7 +60,7 @@
       !{var groups = view.groups().orElse(null);}
       <h2>Groups @if(groups != null && groups.size() > maxGroups)<a href="${Links.with("/groups", "topic", topic.name())}">All ${Units.count(groups.size())} groups</a>@endif</h2>
       @if(groups == null)
-        <div class="empty"><p>Waiting for the group coordinator.</p></div>
+        @template.groups.waiting(view.lags())
       @elseif(groups.isEmpty())
         <div class="empty"><p>No group reads this topic.</p>@template.parts.command(Links.command("consume", topic.name(), "-g", "billing"))</div>
       @else

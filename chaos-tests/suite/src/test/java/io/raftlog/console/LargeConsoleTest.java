@@ -39,6 +39,8 @@ class LargeConsoleTest {
                         .as(section)
                         .isLessThan(MAX_ELEMENTS);
             }
+            console.open("/");
+            browser.awaitText("main", "Every group has caught up");
             assertFinds(console, "/raft", "1,001", topic(TOPICS - 1));
             assertFinds(console, "/topics", "1,000", topic(TOPICS - 1));
             assertFinds(console, "/groups", "10,000", group(GROUPS - 1));

@@ -1,6 +1,7 @@
 package io.raftlog.tools.console.groups;
 
 import io.raftlog.client.admin.GroupLagListing;
+import io.raftlog.tools.console.watch.GroupLags;
 import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Paging;
 import io.raftlog.tools.console.web.Request;
@@ -17,14 +18,20 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The view of {@code groups/list.jte}. It takes one call, however many groups there are.
+ * The view of {@code groups/list.jte}. It takes one call at most, however many groups there are.
  *
  * @param filter a part of a group's id or of one of its topics; may be empty
  * @param topic if not empty, the list has only the groups that read this topic, with their lag in it
  * @param matches the rows of all pages
+ * @param age the age of a cached list; zero for a current one
  */
 public record GroupList(
-        String filter, String topic, Sorting<GroupRow> sorting, List<GroupRow> matches, Paging<GroupRow> paging) {
+        String filter,
+        String topic,
+        Sorting<GroupRow> sorting,
+        List<GroupRow> matches,
+        Paging<GroupRow> paging,
+        Duration age) {
     private static final Map<String, Comparator<GroupRow>> ORDERS = Map.of(
             "name", Comparator.comparing(row -> row.group().groupId()),
             "lag", GroupRow.BY_RECORDS,
@@ -44,17 +51,17 @@ public record GroupList(
         Sorting<GroupRow> sorting = Sorting.of(request, "time", ORDERS);
         String filter = request.param("q").strip();
         String topic = request.param("topic");
-        List<GroupLagListing> all = request.await(request.admin().listGroupLags());
+        GroupLags lags = request.await(request.watch().listGroupLags());
+        List<GroupLagListing> all = lags.groups().orElseThrow();
         List<GroupRow> matches = (topic.isEmpty()
                         ? GroupRow.totals(all)
                         : GroupRow.byTopic(all).getOrDefault(topic, List.of()).stream())
                 .filter(row -> matches(row.group(), filter.toLowerCase(Locale.ROOT)))
                 .sorted(sorting.order())
                 .toList();
-        var view = new GroupList(filter, topic, sorting, matches, Paging.of(request, matches));
-        // The coordinator's work grows with the groups, so the interval does too.
+        var view = new GroupList(filter, topic, sorting, matches, Paging.of(request, matches), lags.age());
         return Response.page("Groups", "groups/list.jte", view, Links.command("group", "lag"))
-                .every(Duration.ofSeconds(2).plusMillis(all.size()));
+                .every(Duration.ofSeconds(2));
     }
 
     private static boolean matches(GroupLagListing group, String lowerCase) {

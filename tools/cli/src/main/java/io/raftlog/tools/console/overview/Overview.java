@@ -1,11 +1,11 @@
 package io.raftlog.tools.console.overview;
 
-import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.tools.cli.cluster.HealthView;
 import io.raftlog.tools.console.watch.ClusterSnapshot;
+import io.raftlog.tools.console.watch.GroupLags;
 import io.raftlog.tools.console.web.Chart;
 import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Request;
@@ -16,17 +16,14 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
  * The view of {@code overview.jte}: whether the cluster is healthy, and what is going on in it.
  *
  * @param bytes the size of each topic on its leaders
- * @param groups empty if the coordinator has not reported them
  */
-public record Overview(
-        ClusterSnapshot cluster, HealthView health, Map<String, Long> bytes, Optional<List<GroupLagListing>> groups) {
+public record Overview(ClusterSnapshot cluster, HealthView health, Map<String, Long> bytes, GroupLags lags) {
     public static final int MAX_ROWS = 6;
 
     public static Section section() {

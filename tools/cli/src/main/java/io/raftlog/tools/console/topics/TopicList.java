@@ -71,7 +71,7 @@ public record TopicList(
         List<Topic> topics = request.await(request.admin().listTopics());
         ClusterSnapshot cluster = request.watch().snapshot();
         Map<TopicPartition, ReplicaStatus> leaders = cluster.leaders();
-        Optional<List<GroupLagListing>> lags = request.watch().groupLags();
+        Optional<List<GroupLagListing>> lags = request.watch().groupLags().groups();
         Map<String, List<GroupRow>> groups = GroupRow.byTopic(lags.orElse(List.of()));
         List<Row> rows = topics.stream()
                 .filter(topic -> topic.name().toLowerCase(Locale.ROOT).contains(filter.toLowerCase(Locale.ROOT)))

@@ -6,6 +6,7 @@ import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.topic.TopicDescriptionView;
 import io.raftlog.tools.console.groups.GroupRow;
 import io.raftlog.tools.console.watch.ClusterSnapshot;
+import io.raftlog.tools.console.watch.GroupLags;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Chart;
 import io.raftlog.tools.console.web.Links;
@@ -23,14 +24,13 @@ import java.util.TreeMap;
  * The view of {@code topics/topic.jte}.
  *
  * @param partitions those with a problem first
- * @param groups the groups that read the topic, the furthest behind first; empty if the coordinator has not reported
  * @param chart the records per second; empty if the user may not see the nodes' status
  */
 public record TopicPage(
         TopicDescription description,
         TopicDescriptionView details,
         Paging<TopicDescriptionView.Partition> partitions,
-        Optional<List<GroupRow>> groups,
+        GroupLags lags,
         Optional<Chart> chart,
         Access access) {
     /**
@@ -53,11 +53,7 @@ public record TopicPage(
                                 .sorted(Comparator.comparing(
                                         partition -> partition.state().equals("ok")))
                                 .toList()),
-                request.watch()
-                        .groupLags()
-                        .map(all -> GroupRow.byTopic(all).getOrDefault(name, List.of()).stream()
-                                .sorted(GroupRow.BY_TIME)
-                                .toList()),
+                request.watch().groupLags(),
                 cluster.denied() ? Optional.empty() : Optional.of(chart(request, cluster, name)),
                 request.access());
         return Response.page(name, "topics/topic.jte", view, Links.command("topic", "describe", name))
@@ -77,6 +73,16 @@ public record TopicPage(
 
     public String link(String page) {
         return Links.to("topics", topic().name(), page);
+    }
+
+    /** The groups that read the topic, the furthest behind first; empty if the coordinator has not reported them. */
+    public Optional<List<GroupRow>> groups() {
+        return lags.groups()
+                .map(all -> GroupRow.byTopic(all)
+                        .getOrDefault(description.topic().name(), List.of())
+                        .stream()
+                        .sorted(GroupRow.BY_TIME)
+                        .toList());
     }
 
     /** The settings, ordered by key. */

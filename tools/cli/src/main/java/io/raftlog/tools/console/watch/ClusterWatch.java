@@ -12,6 +12,7 @@ import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.Units;
+import io.raftlog.tools.cli.output.ErrorReport;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -38,8 +39,14 @@ public final class ClusterWatch {
     private static final Duration MEMBERS_INTERVAL = Duration.ofSeconds(5);
     private static final Duration LAG_INTERVAL = Duration.ofSeconds(4);
 
-    /** An older lag would mislead. */
-    private static final Duration MAX_LAG_AGE = Duration.ofSeconds(15);
+    /** The coordinator's work grows with the groups, so the pause between two calls does too. */
+    private static final Duration LAG_PAUSE_PER_GROUP = Duration.ofMillis(1);
+
+    /** A lag that is overdue by more than this would mislead. */
+    private static final Duration MAX_LAG_DELAY = Duration.ofSeconds(15);
+
+    /** With more groups, a call for each search and each page of the list would be slow. */
+    static final int MAX_UNCACHED_GROUPS = 1_000;
 
     /** A node is silent once a call to it has taken this long. */
     private static final Duration MAX_WAIT = Duration.ofMillis(1_500);
@@ -110,15 +117,48 @@ public final class ClusterWatch {
     }
 
     /**
-     * Returns the lag of all groups, a few seconds old; empty if the coordinator has not reported it lately. It waits for
-     * at most 1.5 s, so that a page about something else does not depend on the coordinator.
+     * Returns the cached lag of all groups. It waits for at most 1.5 s, so that a page about something else does not
+     * depend on the coordinator.
      */
-    public Optional<List<GroupLagListing>> groupLags() throws InterruptedException {
-        CompletableFuture<?> call = groupLags.refresh();
-        Poll.Answer<?> last = groupLags.last();
-        await(call, (last.value().isPresent() || last.failure() != null ? SHORT_WAIT : MAX_WAIT).minus(last.waiting()));
-        Poll.Answer<List<GroupLagListing>> answer = groupLags.last();
-        return answer.value().filter(lags -> answer.age().compareTo(MAX_LAG_AGE) < 0);
+    public GroupLags groupLags() throws InterruptedException {
+        CompletableFuture<?> call = refreshLags();
+        GroupLags cached = cachedLags();
+        Duration wait = cached.groups().isPresent() || cached.failure().isPresent() ? SHORT_WAIT : MAX_WAIT;
+        await(call, wait.minus(groupLags.last().waiting()));
+        return cachedLags();
+    }
+
+    /**
+     * Returns the current lag of all groups, or the cached one if there are more than {@link #MAX_UNCACHED_GROUPS}. The
+     * result always has the groups, and the future fails otherwise.
+     */
+    public CompletableFuture<GroupLags> listGroupLags() {
+        GroupLags cached = cachedLags();
+        if (cached.groups().map(List::size).orElse(0) > MAX_UNCACHED_GROUPS) {
+            refreshLags();
+            return CompletableFuture.completedFuture(cached);
+        }
+        return groupLags
+                .fetch()
+                .thenApply(groups -> new GroupLags(Optional.of(groups), Duration.ZERO, Optional.empty()));
+    }
+
+    private CompletableFuture<?> refreshLags() {
+        Poll.Answer<List<GroupLagListing>> last = groupLags.last();
+        return last.age().compareTo(lagPause(last)) < 0 ? CompletableFuture.completedFuture(null) : groupLags.refresh();
+    }
+
+    private GroupLags cachedLags() {
+        Poll.Answer<List<GroupLagListing>> last = groupLags.last();
+        Duration maxAge = lagPause(last).plus(MAX_LAG_DELAY);
+        return new GroupLags(
+                last.value().filter(groups -> last.age().compareTo(maxAge) < 0),
+                last.age(),
+                Optional.ofNullable(last.failure()).map(ErrorReport::of));
+    }
+
+    private static Duration lagPause(Poll.Answer<List<GroupLagListing>> last) {
+        return LAG_PAUSE_PER_GROUP.multipliedBy(last.value().map(List::size).orElse(0));
     }
 
     public Series series() {

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last answer to a call that is repeated on demand, with at most one call in flight.
+ * Caches the last response to a call that is repeated on demand. A refresh never adds a second call in flight.
  *
  * <p>Thread-safe.
  */
@@ -55,19 +55,25 @@ final class Poll<T> {
         Duration pause = last().failedWith(ErrorCode.NOT_AUTHORIZED) ? DENIED_INTERVAL : interval;
         if (inFlight.isDone()
                 && Duration.between(started, clock.instant()).abs().compareTo(pause) >= 0) {
-            started = clock.instant();
-            inFlight = call.get().handle(this::record);
+            fetch();
         }
         return inFlight;
     }
 
-    private synchronized boolean record(@Nullable T answer, @Nullable Throwable thrown) {
+    /** Starts a call now, even beside one in flight. Its result is cached before the future completes. */
+    synchronized CompletableFuture<T> fetch() {
+        started = clock.instant();
+        CompletableFuture<T> result = call.get().whenComplete(this::record);
+        inFlight = result.handle((response, thrown) -> null);
+        return result;
+    }
+
+    private synchronized void record(@Nullable T answer, @Nullable Throwable thrown) {
         failure = thrown == null ? null : Futures.cause(thrown);
         if (thrown == null) {
             value = answer;
             answered = clock.instant();
         }
-        return thrown == null;
     }
 
     synchronized Answer<T> last() {
