@@ -8,6 +8,7 @@ import io.raftlog.broker.group.GroupOffsets;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
 import io.raftlog.broker.group.LeaderQueries;
+import io.raftlog.broker.group.OutdatedPlan;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
@@ -20,6 +21,7 @@ import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.OffsetMove;
 import io.raftlog.protocol.v1.ResetOffsetsRequest;
 import io.raftlog.protocol.v1.ResetOffsetsResponse;
+import io.raftlog.protocol.v1.ResetPlan;
 import io.raftlog.protocol.v1.TopicToReset;
 import io.raftlog.protocol.v1.UndoResetRequest;
 import io.raftlog.protocol.v1.UndoResetResponse;
@@ -47,15 +49,18 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
         if (request.getTargetCase() == ResetOffsetsRequest.TargetCase.TARGET_NOT_SET) {
             throw RequestException.invalid("a target is needed: earliest, latest, offset, timestamp, shift_by or plan");
         }
-        Map<String, OffsetMove> planned = new HashMap<>();
-        for (OffsetMove move : request.getPlan().getMovesList()) {
-            planned.put(move.getTopic() + "/" + move.getPartition().getPartition(), move);
-        }
+        Map<PartitionId, OffsetMove> planned = byPartition(request.getPlan());
         return offsetsOfEmptyGroup(request.getGroupId())
                 .thenCompose(offsets -> select(offsets, request.getTopicsList()))
                 .thenCompose(selected -> plan(selected, authorize, from -> move(from, request, planned)))
                 .thenCompose(moves -> request.getApply()
-                        ? withErrors(moves, coordinator.reset(request.getGroupId(), targets(moves), caller))
+                        ? withErrors(
+                                moves,
+                                coordinator.reset(
+                                        request.getGroupId(),
+                                        targets(moves),
+                                        request.hasPlan() ? origins(moves) : List.of(),
+                                        caller))
                         : CompletableFuture.completedFuture(moves))
                 .thenApply(moves -> ResetOffsetsResponse.newBuilder()
                         .addAllMoves(moves)
@@ -72,6 +77,9 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
 
     private CompletableFuture<UndoResetResponse> undo(
             UndoResetRequest request, PastReset reset, GroupOffsets offsets, Consumer<UUID> authorize) {
+        if (request.hasPlan() && request.getResetAtMs() != reset.atMs()) {
+            throw OutdatedPlan.because("the group was reset again since the plan was made");
+        }
         List<Offset> ofExistingTopics = reset.previous().stream()
                 .filter(offset ->
                         metadata.image().topic(offset.partition().topicId()).isPresent())
@@ -83,8 +91,12 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
                                 .exceptionally(failure -> UNKNOWN)
                                 .thenApply(log -> move(offsets.of(to.partition(), to.topic()), to.offset(), log)
                                         .build()))
+                .thenApply(moves -> request.hasPlan() ? requirePlanned(moves, request.getPlan()) : moves)
                 .thenCompose(moves -> request.getApply()
-                        ? withErrors(moves, coordinator.undo(request.getGroupId(), reset))
+                        ? withErrors(
+                                moves,
+                                coordinator.undo(
+                                        request.getGroupId(), reset, request.hasPlan() ? origins(moves) : List.of()))
                         : CompletableFuture.completedFuture(moves))
                 .thenApply(moves -> UndoResetResponse.newBuilder()
                         .addAllMoves(moves)
@@ -144,7 +156,7 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
     }
 
     private CompletableFuture<OffsetMove> move(
-            Offset from, ResetOffsetsRequest request, Map<String, OffsetMove> planned) {
+            Offset from, ResetOffsetsRequest request, Map<PartitionId, OffsetMove> planned) {
         return LogBounds.query(leaders, from.partition())
                 .thenCompose(log -> target(from, request, planned, log)
                         .thenApply(to -> move(from, Math.max(log.start(), Math.min(log.end(), to)), log)))
@@ -154,7 +166,7 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
     }
 
     private CompletableFuture<Long> target(
-            Offset from, ResetOffsetsRequest request, Map<String, OffsetMove> planned, LogBounds log) {
+            Offset from, ResetOffsetsRequest request, Map<PartitionId, OffsetMove> planned, LogBounds log) {
         long position = from.offset() < 0 ? log.start() : from.offset();
         return switch (request.getTargetCase()) {
             case EARLIEST -> CompletableFuture.completedFuture(log.start());
@@ -170,22 +182,57 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
         };
     }
 
-    private static long plannedTarget(Offset from, Map<String, OffsetMove> planned, LogBounds log) {
-        String partition = from.topic() + "/" + from.partition().partition();
-        OffsetMove move = planned.get(partition);
+    private static Map<PartitionId, OffsetMove> byPartition(ResetPlan plan) {
+        Map<PartitionId, OffsetMove> planned = new HashMap<>();
+        plan.getMovesList().forEach(move -> planned.put(Protos.partitionId(move.getPartition()), move));
+        return planned;
+    }
+
+    /** Returns the offset that the plan sets for a partition. Throws unless the plan starts from this offset. */
+    private static long plannedOffset(Offset from, Map<PartitionId, OffsetMove> planned) {
+        OffsetMove move = planned.get(from.partition());
         if (move == null) {
-            throw outdated("the plan does not cover " + partition);
+            throw OutdatedPlan.because("the plan does not cover " + from.partitionName()
+                    + ", or was made for an earlier topic of that name");
         } else if (move.getFromOffset() != from.offset()) {
-            throw outdated("the committed offset of " + partition + " has changed since the plan was made");
-        } else if (move.getToOffset() < log.start() || move.getToOffset() > log.end()) {
-            throw outdated("the planned offset " + move.getToOffset() + " is not in " + partition
-                    + ", which has the offsets from " + log.start() + " to " + log.end());
+            throw OutdatedPlan.offsetChanged(from);
         }
         return move.getToOffset();
     }
 
-    private static RequestException outdated(String message) {
-        return new RequestException(ErrorCode.PLAN_OUTDATED, message, "make a new plan");
+    private static long plannedTarget(Offset from, Map<PartitionId, OffsetMove> planned, LogBounds log) {
+        long to = plannedOffset(from, planned);
+        if (to < log.start() || to > log.end()) {
+            throw OutdatedPlan.because("the planned offset " + to + " is not in " + from.partitionName()
+                    + ", which has the offsets from " + log.start() + " to " + log.end());
+        }
+        return to;
+    }
+
+    /** Returns the moves of an undo. Throws unless they are exactly those of the plan. */
+    private static List<OffsetMove> requirePlanned(List<OffsetMove> moves, ResetPlan plan) {
+        Map<PartitionId, OffsetMove> planned = byPartition(plan);
+        for (OffsetMove move : moves) {
+            Offset from = origin(move);
+            if (plannedOffset(from, planned) != move.getToOffset()) {
+                throw OutdatedPlan.because(
+                        "the undo would set another offset for " + from.partitionName() + " than its plan");
+            }
+            planned.remove(from.partition());
+        }
+        if (!planned.isEmpty()) {
+            throw OutdatedPlan.topicDeleted(planned.values().iterator().next().getTopic());
+        }
+        return moves;
+    }
+
+    /** The committed offsets from which the moves start. The coordinator checks them again as it applies a plan. */
+    private static List<Offset> origins(List<OffsetMove> moves) {
+        return moves.stream().map(ResetOffsetsHandler::origin).toList();
+    }
+
+    private static Offset origin(OffsetMove move) {
+        return new Offset(Protos.partitionId(move.getPartition()), move.getTopic(), move.getFromOffset(), -1, "");
     }
 
     private static OffsetMove.Builder move(Offset from, long to, LogBounds log) {

@@ -93,16 +93,23 @@ public interface GroupCoordinator {
      * Sets the offsets of a group without members, and stores the previous ones for an undo.
      *
      * @param offsets a negative offset deletes the committed one
+     * @param expected the committed offsets that a plan assumes; may be empty. Unless they are the committed ones, and
+     *     their topics exist, the reset is refused with {@code PLAN_OUTDATED}. Check and reset are atomic
      * @param caller becomes the owner of a group that has none, if shares apply to it
      * @return the refused offsets
      */
-    CompletableFuture<Map<PartitionId, Refusal>> reset(String groupId, List<Offset> offsets, Caller caller);
+    CompletableFuture<Map<PartitionId, Refusal>> reset(
+            String groupId, List<Offset> offsets, List<Offset> expected, Caller caller);
 
     /** Returns the group's most recent offset reset. Fails if there was none, or if it has been undone. */
     CompletableFuture<PastReset> lastReset(String groupId);
 
-    /** Undoes the given reset if it is still the most recent one. Returns the offsets that could not be restored. */
-    CompletableFuture<Map<PartitionId, Refusal>> undo(String groupId, PastReset reset);
+    /**
+     * Undoes the given reset if it is still the most recent one. Returns the offsets that could not be restored.
+     *
+     * @param expected as for {@link #reset}
+     */
+    CompletableFuture<Map<PartitionId, Refusal>> undo(String groupId, PastReset reset, List<Offset> expected);
 
     CompletableFuture<Void> delete(String groupId);
 }

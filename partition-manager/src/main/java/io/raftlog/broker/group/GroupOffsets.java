@@ -41,6 +41,11 @@ public record GroupOffsets(Map<PartitionId, Offset> offsets, Map<UUID, Integer> 
         public static Offset none(PartitionId partition, String topic) {
             return new Offset(partition, topic, -1, -1, "");
         }
+
+        /** Such as {@code orders/3}. */
+        public String partitionName() {
+            return topic + "/" + partition.partition();
+        }
     }
 
     /** A member id and the member epoch that the member sent with its request. */

@@ -93,11 +93,12 @@ public interface Admin {
             String groupId, OffsetReset.Scope scope, OffsetReset.Target target, ChangeMode mode);
 
     /**
-     * Sets exactly the offsets of a dry run of {@link #resetOffsets}, even if the end of a partition has moved since.
-     * Refused with {@code PLAN_OUTDATED} if a committed offset has changed, or if a planned offset is no longer in the
-     * log.
+     * Sets exactly the offsets of a dry run of {@link #resetOffsets} or {@link #undoReset}, even if the end of a partition
+     * has moved since. Refused with {@code PLAN_OUTDATED} if a committed offset has changed, or a topic has been recreated;
+     * the coordinator checks this atomically with the change. A reset is also refused if a planned offset is no longer in
+     * the log, and an undo if the group has been reset again.
      *
-     * @throws IllegalArgumentException if the plan has no moves, or a move has a problem
+     * @throws IllegalArgumentException if a move has a problem, or the plan of a reset has no moves
      */
     CompletableFuture<OffsetReset> applyReset(OffsetReset plan);
 

@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.UUID;
 
 /**
  * The result of resetting a consumer group's offsets, or of a dry run.
@@ -24,12 +25,14 @@ public record OffsetReset(String groupId, boolean applied, List<Move> moves, Opt
     /**
      * The change of one partition's offset.
      *
+     * @param topicId tells the topic from a later one of the same name
      * @param from the committed offset before the reset; empty if none was committed
      * @param to the committed offset after the reset, within the bounds of the log; empty if the group will have none
      * @param problem why the offset cannot be changed; empty if there is no problem
      */
     public record Move(
             TopicPartition partition,
+            UUID topicId,
             OptionalLong from,
             OptionalLong to,
             long firstOffset,

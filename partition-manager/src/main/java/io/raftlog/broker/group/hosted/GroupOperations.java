@@ -9,6 +9,7 @@ import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
+import io.raftlog.broker.group.OutdatedPlan;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
 import io.raftlog.broker.runtime.RequestException;
@@ -392,6 +393,19 @@ final class GroupOperations {
     List<Rebalance> history(String groupId, long committed) {
         describer.requireExists(groupId, committed);
         return history.history(groupId);
+    }
+
+    /** Refuses a plan unless these are the committed offsets of existing topics. */
+    void requireCommitted(String groupId, List<Offset> expected) {
+        Map<PartitionId, Offset> committed = offsets.of(groupId, expected);
+        for (Offset offset : expected) {
+            Offset actual = committed.getOrDefault(offset.partition(), Offset.none(offset.partition(), offset.topic()));
+            if (rules.deleted(offset).isPresent()) {
+                throw OutdatedPlan.topicDeleted(offset.topic());
+            } else if (actual.offset() != offset.offset()) {
+                throw OutdatedPlan.offsetChanged(offset);
+            }
+        }
     }
 
     CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> reset(String groupId, List<Offset> targets) {

@@ -286,8 +286,10 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     }
 
     @Override
-    public CompletableFuture<Map<PartitionId, Refusal>> reset(String groupId, List<Offset> offsets, Caller caller) {
+    public CompletableFuture<Map<PartitionId, Refusal>> reset(
+            String groupId, List<Offset> offsets, List<Offset> expected, Caller caller) {
         return write(groupId, "reset", operations -> {
+            operations.requireCommitted(groupId, expected);
             operations.capacity().claim(groupId, owner(caller));
             return operations.reset(groupId, offsets);
         });
@@ -299,8 +301,11 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     }
 
     @Override
-    public CompletableFuture<Map<PartitionId, Refusal>> undo(String groupId, PastReset reset) {
-        return write(groupId, "undo", operations -> operations.undo(groupId, reset));
+    public CompletableFuture<Map<PartitionId, Refusal>> undo(String groupId, PastReset reset, List<Offset> expected) {
+        return write(groupId, "undo", operations -> {
+            operations.requireCommitted(groupId, expected);
+            return operations.undo(groupId, reset);
+        });
     }
 
     @Override

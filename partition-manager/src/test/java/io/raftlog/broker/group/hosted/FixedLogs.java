@@ -20,8 +20,14 @@ final class FixedLogs implements LeaderQueries {
     /** The number of queries so far. */
     int queries;
 
+    /** Runs once, during the next query for an offset. */
+    Runnable duringNextQuery = () -> {};
+
     @Override
     public CompletableFuture<TimedOffset> offset(PartitionId partition, OffsetPosition position) {
+        Runnable action = duringNextQuery;
+        duringNextQuery = () -> {};
+        action.run();
         queries++;
         return unreadable.equals(OptionalInt.of(partition.partition()))
                 ? new RequestException(ErrorCode.NOT_READY, "no leader", "").toFuture()

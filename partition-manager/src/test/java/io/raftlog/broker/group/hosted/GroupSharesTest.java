@@ -136,7 +136,7 @@ class GroupSharesTest extends KafkaGroupRequests {
         }
 
         for (int group = 0; group < 30; group++) {
-            groups.await(groups.coordinator().reset("g" + group, List.of(groups.offset(0, -1)), FLOODER));
+            groups.await(groups.coordinator().reset("g" + group, List.of(groups.offset(0, -1)), List.of(), FLOODER));
         }
         groups.advance(1_500);
 
@@ -151,7 +151,7 @@ class GroupSharesTest extends KafkaGroupRequests {
                 .mapToObj(partition -> groups.offset(partition, 2))
                 .toList();
 
-        assertThat(groups.awaitError(groups.coordinator().reset(GROUP, all, FLOODER)))
+        assertThat(groups.awaitError(groups.coordinator().reset(GROUP, all, List.of(), FLOODER)))
                 .contains(ErrorCode.LIMIT_EXCEEDED);
     }
 

@@ -103,7 +103,7 @@ class OrphanedGroupRecordsTest {
         roomForTwo.settle();
 
         Map<PartitionId, Refusal> undone =
-                roomForTwo.await(roomForTwo.coordinator().undo(GROUP, reset));
+                roomForTwo.await(roomForTwo.coordinator().undo(GROUP, reset, List.of()));
 
         assertThat(undone).containsOnlyKeys(deleted);
         commits(roomForTwo, third, "v");

@@ -217,7 +217,8 @@ final class SimulatedGroups {
     }
 
     CompletableFuture<Map<PartitionId, Refusal>> reset(String groupId, List<Offset> offsets) {
-        return coordinator().reset(groupId, offsets, Caller.anonymous(InetAddress.getLoopbackAddress(), "connection"));
+        return coordinator()
+                .reset(groupId, offsets, List.of(), Caller.anonymous(InetAddress.getLoopbackAddress(), "connection"));
     }
 
     CompletableFuture<GroupHeartbeatResponse> heartbeat(UUID memberId, int epoch, Set<PartitionId> owned) {

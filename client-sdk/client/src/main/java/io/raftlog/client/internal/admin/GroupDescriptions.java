@@ -208,6 +208,7 @@ final class GroupDescriptions {
         return moves.stream()
                 .map(move -> new OffsetReset.Move(
                         new TopicPartition(move.getTopic(), move.getPartition().getPartition()),
+                        ClientWire.decode(move.getPartition()).topicId(),
                         offset(move.getFromOffset()),
                         offset(move.getToOffset()),
                         move.getLogStartOffset(),

@@ -53,6 +53,7 @@ import io.raftlog.protocol.v1.ListTransactionsRequest;
 import io.raftlog.protocol.v1.RaiseLevelRequest;
 import io.raftlog.protocol.v1.RaiseLevelResponse;
 import io.raftlog.protocol.v1.ResetOffsetsRequest;
+import io.raftlog.protocol.v1.ResetPlan;
 import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.protocol.v1.TopicToReset;
 import io.raftlog.protocol.v1.TransactionsGrpc;
@@ -348,12 +349,24 @@ public final class RoutedAdmin implements Admin {
 
     @Override
     public CompletableFuture<OffsetReset> applyReset(OffsetReset plan) {
-        if (plan.moves().isEmpty()
-                || plan.moves().stream().anyMatch(move -> !move.problem().isEmpty())) {
-            throw new IllegalArgumentException("the plan has no moves, or a move with a problem");
+        if (plan.moves().stream().anyMatch(move -> !move.problem().isEmpty())) {
+            throw new IllegalArgumentException("the plan has a move with a problem");
         }
-        ResetOffsetsRequest.Builder request =
-                ResetOffsetsRequest.newBuilder().setGroupId(plan.groupId()).setApply(true);
+        if (plan.undoneResetAt().isPresent()) {
+            return undo(UndoResetRequest.newBuilder()
+                    .setGroupId(plan.groupId())
+                    .setApply(true)
+                    .setPlan(encode(plan))
+                    .setResetAtMs(plan.undoneResetAt().get().toEpochMilli())
+                    .build());
+        }
+        if (plan.moves().isEmpty()) {
+            throw new IllegalArgumentException("the plan has no moves");
+        }
+        ResetOffsetsRequest.Builder request = ResetOffsetsRequest.newBuilder()
+                .setGroupId(plan.groupId())
+                .setApply(true)
+                .setPlan(encode(plan));
         Map<String, TopicToReset.Builder> topics = new HashMap<>();
         for (OffsetReset.Move move : plan.moves()) {
             TopicPartition partition = move.partition();
@@ -361,15 +374,21 @@ public final class RoutedAdmin implements Admin {
                             partition.topic(),
                             topic -> request.addTopicsBuilder().setTopic(topic))
                     .addPartitions(partition.partition());
-            request.getPlanBuilder()
-                    .addMovesBuilder()
-                    .setTopic(partition.topic())
-                    .setFromOffset(move.from().orElse(-1))
-                    .setToOffset(move.to().orElse(-1))
-                    .getPartitionBuilder()
-                    .setPartition(partition.partition());
         }
         return reset(request.build());
+    }
+
+    private static ResetPlan encode(OffsetReset plan) {
+        ResetPlan.Builder encoded = ResetPlan.newBuilder();
+        for (OffsetReset.Move move : plan.moves()) {
+            var partition = new PartitionId(move.topicId(), move.partition().partition());
+            encoded.addMovesBuilder()
+                    .setTopic(move.partition().topic())
+                    .setPartition(ClientWire.encode(partition))
+                    .setFromOffset(move.from().orElse(-1))
+                    .setToOffset(move.to().orElse(-1));
+        }
+        return encoded.build();
     }
 
     private CompletableFuture<OffsetReset> reset(ResetOffsetsRequest request) {
@@ -383,14 +402,16 @@ public final class RoutedAdmin implements Admin {
 
     @Override
     public CompletableFuture<OffsetReset> undoReset(String groupId, ChangeMode mode) {
-        return forApplications(router.changeAtCoordinator(
-                        GroupsGrpc.getUndoResetMethod(),
-                        UndoResetRequest.newBuilder()
-                                .setGroupId(groupId)
-                                .setApply(mode == ChangeMode.APPLY)
-                                .build())
+        return undo(UndoResetRequest.newBuilder()
+                .setGroupId(groupId)
+                .setApply(mode == ChangeMode.APPLY)
+                .build());
+    }
+
+    private CompletableFuture<OffsetReset> undo(UndoResetRequest request) {
+        return forApplications(router.changeAtCoordinator(GroupsGrpc.getUndoResetMethod(), request)
                 .thenApply(response -> new OffsetReset(
-                        groupId,
+                        request.getGroupId(),
                         response.getApplied(),
                         GroupDescriptions.moves(response.getMovesList()),
                         Optional.of(Instant.ofEpochMilli(response.getResetAtMs())))));

@@ -3,7 +3,6 @@ package io.raftlog.tools.console.groups;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.group.Groups;
 import io.raftlog.tools.cli.group.OffsetResetView;
@@ -18,6 +17,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 final class GroupChanges {
     private static final List<String> COLUMNS = List.of("Partition", "Committed now", "Then", "Records");
 
-    /** The fields of a plan's form: each move of a reset, and the time of the reset that is to be undone. */
+    /** The fields of a plan's form: each move, and the time of the reset that is to be undone. */
     private static final String MOVE = "move";
 
     private static final String RESET_AT = "resetAt";
@@ -35,13 +35,7 @@ final class GroupChanges {
     static Response reset(Request request) throws Exception {
         String id = request.path("group");
         if (request.mode() == ChangeMode.APPLY) {
-            var plan = new OffsetReset(
-                    id,
-                    false,
-                    request.params(MOVE).stream().map(GroupChanges::decode).toList(),
-                    Optional.empty());
-            return applied(
-                    "The offsets are reset", request.await(request.admin().applyReset(plan)));
+            return apply(request, "The offsets are reset", Optional.empty());
         }
         ResetArguments arguments = arguments(request);
         OffsetReset plan = request.await(request.admin()
@@ -54,10 +48,7 @@ final class GroupChanges {
         return page(
                 "Reset offsets",
                 id,
-                plan(request, view.summary() + ". The reset can be undone.", plan)
-                        .withField(
-                                MOVE,
-                                plan.moves().stream().map(GroupChanges::encode).toArray(String[]::new)),
+                plan(request, view.summary() + ". The reset can be undone.", plan),
                 arguments.command() + " --apply");
     }
 
@@ -92,26 +83,31 @@ final class GroupChanges {
         return Stream.of(
                         move.partition().topic(),
                         move.partition().partition(),
+                        move.topicId(),
                         move.from().orElse(-1),
-                        move.to().orElse(-1),
-                        move.firstOffset(),
-                        move.endOffset())
+                        move.to().orElse(-1))
                 .map(String::valueOf)
                 .collect(Collectors.joining(":"));
     }
 
     private static OffsetReset.Move decode(String encoded) {
         String[] parts = encoded.split(":", -1);
-        if (parts.length != 6) {
-            throw CommandFailure.usage("the plan is malformed", "make a new plan");
+        if (parts.length != 5) {
+            throw malformedPlan();
         }
+        // The coordinator looks up the bounds of the log again.
         return new OffsetReset.Move(
                 new TopicPartition(parts[0], Integer.parseInt(parts[1])),
-                offset(parts[2]),
+                UUID.fromString(parts[2]),
                 offset(parts[3]),
-                Long.parseLong(parts[4]),
-                Long.parseLong(parts[5]),
+                offset(parts[4]),
+                -1,
+                -1,
                 "");
+    }
+
+    private static CommandFailure malformedPlan() {
+        return CommandFailure.usage("the plan is malformed", "make a new plan");
     }
 
     private static OptionalLong offset(String text) {
@@ -121,23 +117,18 @@ final class GroupChanges {
 
     static Response undo(Request request) throws Exception {
         String id = request.path("group");
+        if (request.mode() == ChangeMode.APPLY) {
+            long resetAtMs = request.number(RESET_AT).orElseThrow(GroupChanges::malformedPlan);
+            return apply(request, "The reset is undone", Optional.of(Instant.ofEpochMilli(resetAtMs)));
+        }
         OffsetReset plan = request.await(request.admin().undoReset(id, ChangeMode.DRY_RUN));
         Instant resetAt = plan.undoneResetAt().orElseThrow();
-        if (request.mode() == ChangeMode.APPLY) {
-            if (!request.param(RESET_AT).equals(resetAt.toString())) {
-                throw CommandFailure.of(
-                        ErrorCode.PLAN_OUTDATED,
-                        "the group was reset again since the plan was made",
-                        "make a new plan");
-            }
-            return applied("The reset is undone", request.await(request.admin().undoReset(id, ChangeMode.APPLY)));
-        }
         String summary =
                 "This undoes the reset of " + Cells.time(resetAt) + ": " + new OffsetResetView(plan).summary() + ".";
         return page(
                 "Undo the last reset",
                 id,
-                plan(request, summary, plan).withField(RESET_AT, resetAt.toString()),
+                plan(request, summary, plan).withField(RESET_AT, Long.toString(resetAt.toEpochMilli())),
                 Links.command("group", "undo", id, "--apply"));
     }
 
@@ -162,6 +153,8 @@ final class GroupChanges {
 
     private static Plan plan(Request request, String summary, OffsetReset reset) {
         return Plan.of(request, summary, link(reset.groupId()))
+                .withField(
+                        MOVE, reset.moves().stream().map(GroupChanges::encode).toArray(String[]::new))
                 .withTable(
                         COLUMNS,
                         reset.moves().stream()
@@ -178,7 +171,12 @@ final class GroupChanges {
         return delta == 0 ? Cells.NONE : Units.count(Math.abs(delta)) + (delta < 0 ? " again" : " left out");
     }
 
-    private static Response applied(String what, OffsetReset reset) {
+    /** Applies the moves in the form of a plan. */
+    private static Response apply(Request request, String what, Optional<Instant> undoneResetAt) throws Exception {
+        List<OffsetReset.Move> moves =
+                request.params(MOVE).stream().map(GroupChanges::decode).toList();
+        var plan = new OffsetReset(request.path("group"), false, moves, undoneResetAt);
+        OffsetReset reset = request.await(request.admin().applyReset(plan));
         requireNoProblem(reset, "the offsets of other partitions may have changed: see the group");
         return new Response.Redirect(link(reset.groupId()), what + ": " + new OffsetResetView(reset).summary() + ".");
     }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** The output of group commands, as text and as JSON. */
@@ -194,8 +195,16 @@ class GroupViewsTest {
                 "billing",
                 false,
                 List.of(
-                        new OffsetReset.Move(ZERO, OptionalLong.of(201_442), OptionalLong.of(196_300), 0, 201_442, ""),
-                        new OffsetReset.Move(FOUR, OptionalLong.empty(), OptionalLong.of(20), 5, 100, "")),
+                        new OffsetReset.Move(
+                                ZERO,
+                                new UUID(1, 0),
+                                OptionalLong.of(201_442),
+                                OptionalLong.of(196_300),
+                                0,
+                                201_442,
+                                ""),
+                        new OffsetReset.Move(
+                                FOUR, new UUID(1, 0), OptionalLong.empty(), OptionalLong.of(20), 5, 100, "")),
                 Optional.empty());
         var plan = new OffsetResetView(reset);
 
@@ -218,7 +227,8 @@ class GroupViewsTest {
 
     @Test
     void aResetToTheCommittedOffsetChangesNothing() {
-        OffsetReset.Move stays = new OffsetReset.Move(ZERO, OptionalLong.of(20), OptionalLong.of(20), 0, 100, "");
+        OffsetReset.Move stays =
+                new OffsetReset.Move(ZERO, new UUID(1, 0), OptionalLong.of(20), OptionalLong.of(20), 0, 100, "");
 
         assertThat(new OffsetResetView(new OffsetReset("billing", false, List.of(stays), Optional.empty())).changes())
                 .isFalse();
