@@ -1,3 +1,4 @@
+@import io.raftlog.protocol.ShellCommand
 @import io.raftlog.tools.Units
 @import io.raftlog.tools.console.records.*
 @import io.raftlog.tools.console.web.Links
@@ -7,7 +8,7 @@
 <tr id="progress">
   <td colspan="5">
     @if(total == 0 && !rows.form().isNarrowed())
-      <div class="empty"><p>This topic has no records to read.</p>@template.parts.command(Links.command("produce", rows.form().topic()))</div>
+      <div class="empty"><p>This topic has no records to read.</p>@template.parts.command(ShellCommand.of("produce", rows.form().topic()).toString())</div>
     @elseif(rows.found() == 0 && rows.remaining() == 0)
       <div class="empty" role="status"><p><strong>No record matches.</strong> Searched ${Units.count(total)} of ${Units.count(total)} offsets.</p><a href="${Links.to("topics", rows.form().topic(), "records")}">Show all records</a></div>
     @else

@@ -1,4 +1,5 @@
 @import io.raftlog.client.admin.Topic
+@import io.raftlog.protocol.ShellCommand
 @import io.raftlog.tools.Units
 @import io.raftlog.tools.cli.topic.TopicDescriptionView
 @import io.raftlog.tools.console.topics.TopicPage
@@ -62,7 +63,7 @@
       @if(groups == null)
         @template.groups.waiting(view.lags())
       @elseif(groups.isEmpty())
-        <div class="empty"><p>No group reads this topic.</p>@template.parts.command(Links.command("consume", topic.name(), "-g", "billing"))</div>
+        <div class="empty"><p>No group reads this topic.</p>@template.parts.command(ShellCommand.of("consume", topic.name()).with("-g", "billing").toString())</div>
       @else
         @template.groups.table(groups.subList(0, Math.min(maxGroups, groups.size())))
       @endif

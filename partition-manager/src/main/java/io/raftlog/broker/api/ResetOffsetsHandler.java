@@ -16,8 +16,8 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.protocol.v1.OffsetMove;
 import io.raftlog.protocol.v1.ResetOffsetsRequest;
 import io.raftlog.protocol.v1.ResetOffsetsResponse;
@@ -114,7 +114,7 @@ record ResetOffsetsHandler(GroupCoordinator coordinator, MetadataAccess metadata
                 throw new RequestException(
                         ErrorCode.GROUP_NOT_EMPTY,
                         "group \"" + groupId + "\" has " + group.getMembersCount() + " running members",
-                        "stop them; to see which: raftlog group members " + Names.shellWord(groupId));
+                        "stop them; to see which: " + ShellCommand.of("group members", groupId));
             }
             return coordinator.offsets(groupId, Optional.empty());
         });

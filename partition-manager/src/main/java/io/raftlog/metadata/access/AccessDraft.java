@@ -9,9 +9,9 @@ import io.raftlog.model.ScramMechanism;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.SecurityProtos;
+import io.raftlog.protocol.ShellCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -121,7 +121,7 @@ public final class AccessDraft {
             return Optional.of(new Refusal(
                     ErrorCode.USER_EXISTS,
                     "user \"" + name + "\" exists already",
-                    "to change its password: raftlog user password " + Names.shellWord(name)));
+                    "to change its password: " + ShellCommand.of("user password", name)));
         }
         put(new User(name, SecurityProtos.credentialsFromProto(change.getCredentialsList()), version));
         SecurityProtos.aclsFromProto(change.getAclsList()).forEach(this::add);

@@ -5,8 +5,8 @@ import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -58,8 +58,7 @@ record CommitRules(GroupIndex index, Supplier<MetadataImage> image) {
                 ErrorCode.PARTITION_NOT_OWNED,
                 "member " + memberId + " of group \"" + commit.groupId() + "\" does not have " + offset.topic() + "/"
                         + offset.partition().partition() + ", " + owner,
-                "stop reading the partition; see the owners: raftlog group members "
-                        + Names.shellWord(commit.groupId())));
+                "stop reading the partition; see the owners: " + ShellCommand.of("group members", commit.groupId())));
     }
 
     private static Optional<Refusal> rewinds(Commit commit, Offset offset, Offset before) {
@@ -70,7 +69,7 @@ record CommitRules(GroupIndex index, Supplier<MetadataImage> image) {
                         "group \"" + commit.groupId() + "\" has committed offset " + before.offset() + " of "
                                 + offset.topic() + "/" + offset.partition().partition() + ", " + offset.offset()
                                 + " is lower",
-                        "to move back intentionally, commit with rewind or use raftlog group reset-offsets "
-                                + Names.shellWord(commit.groupId())));
+                        "to move back intentionally, commit with rewind or use "
+                                + ShellCommand.of("group reset-offsets", commit.groupId())));
     }
 }

@@ -4,6 +4,7 @@ import io.raftlog.broker.config.GroupLimits;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import org.apache.kafka.common.errors.CoordinatorLoadInProgressException;
@@ -74,7 +75,7 @@ final class CoordinatorRefusals {
             return refusal(
                     ErrorCode.STALE_MEMBER_EPOCH,
                     group + " has fenced this member: " + reason,
-                    "join again; see why: raftlog group history " + Names.shellWord(groupId));
+                    "join again; see why: " + ShellCommand.of("group history", groupId));
         }
         if (cause instanceof UnreleasedInstanceIdException) {
             return refusal(
@@ -149,7 +150,7 @@ final class CoordinatorRefusals {
     }
 
     private static String membersCommand(String groupId) {
-        return "raftlog group members " + Names.shellWord(groupId);
+        return ShellCommand.of("group members", groupId).toString();
     }
 
     private static Optional<Refusal> refusal(ErrorCode code, String message, String hint) {

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
@@ -23,6 +24,9 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The entry point of the {@code raftlog} command. */
 public final class Main {
+    /** An option whose value is attached, and begins with a hyphen. */
+    private static final Pattern ATTACHED_HYPHEN = Pattern.compile("^--?[a-z][a-z-]*=-");
+
     private Main() {}
 
     /** Runs one command and exits with its code. */
@@ -98,6 +102,11 @@ public final class Main {
                 .registerConverter(LogPosition.class, converter(text -> LogPosition.parse(text, Instant.now())))
                 .setParameterExceptionHandler((failure, arguments) -> reportUsageError(failure, stdio))
                 .setExecutionExceptionHandler((failure, command, parsed) -> report(failure, root));
+        line.getCommandSpec().preprocessor((arguments, command, option, info) -> {
+            // Otherwise picocli takes a value like -v for a forgotten one, even in --group=-v.
+            line.setAllowOptionsAsOptionParameters(arguments.stream().anyMatch(ATTACHED_HYPHEN.asPredicate()));
+            return false;
+        });
         boolean colour = stdio.terminals().contains("out")
                 && stdio.environment().getOrDefault("NO_COLOR", "").isEmpty();
         return line.setColorScheme(CommandLine.Help.defaultColorScheme(colour ? Ansi.ON : Ansi.OFF));

@@ -187,6 +187,56 @@ class TopicAndGroupPagesTest {
     }
 
     @Test
+    void neitherAResetNorAnUndoAppliesToALaterTopicOfTheSameName() throws Exception {
+        commit("recreated", create("recreated", 10), 4);
+        PlanForm.of(console, "/groups/recreated/reset", "to", "offset", "value", "7")
+                .apply();
+        PlanForm reset = PlanForm.of(console, "/groups/recreated/reset", "to", "end");
+        PlanForm undo = PlanForm.of(console, "/groups/recreated/undo");
+        // An offset in another topic keeps the group and its last reset from being deleted with the topic.
+        commit("recreated", create("recreated-other", 7), 7);
+
+        admin.deleteTopic("recreated").join();
+        commit("recreated", create("recreated", 10), 7);
+
+        assertThat(undo.submit().body()).contains(OUTDATED);
+        assertThat(reset.submit().body()).contains(OUTDATED);
+        assertThat(admin.copies().offsets("recreated").join())
+                .extracting(Copies.CommittedOffset::offset)
+                .containsExactly(7L, 7L);
+    }
+
+    @Test
+    void shownCommandsTakeNamesThatLookLikeOptions() throws Exception {
+        for (String name : List.of("-v", "--yes", "-x")) {
+            commit(name, create(name, 2), 1);
+            String group = Links.to("groups", name);
+            String topic = Links.to("topics", name);
+            PlanForm reset = PlanForm.of(console, group + "/reset", "to", "end", "topic", name);
+            reset.apply();
+
+            // TestConsole also parses each command.
+            assertThat(List.of(
+                            console.page(group),
+                            reset.html(),
+                            PlanForm.of(console, group + "/undo").html(),
+                            PlanForm.of(console, group + "/delete").html(),
+                            console.page(topic),
+                            console.page(topic + "/records?where=-v"),
+                            console.page(topic + "/records/0/0"),
+                            console.page(topic + "/records/new"),
+                            console.page("/raft?topic=" + name),
+                            PlanForm.of(console, "/topics", "name", name + "2").html(),
+                            PlanForm.of(console, topic + "/alter", "partitions", "2")
+                                    .html(),
+                            PlanForm.of(console, topic + "/trim", "before", "end")
+                                    .html(),
+                            PlanForm.of(console, topic + "/delete").html()))
+                    .allSatisfy(page -> assertThat(TestConsole.text(page)).contains(" -- " + name));
+        }
+    }
+
+    @Test
     void aGroupLinksToTheRecordThatItsMemberIsStuckOn() throws Exception {
         create("stuck", 5);
         String link = "href=\"/topics/stuck/records/0/3\"";
@@ -276,7 +326,7 @@ class TopicAndGroupPagesTest {
     @Test
     void anAbortEndsOnlyTheTransactionOfItsPlan() throws Exception {
         create("booked", 0);
-        String id = "shop/<b>";
+        String id = "-shop/<b>";
         String abort = Links.to("transactions", id, "abort");
         var record = new org.apache.kafka.clients.producer.ProducerRecord<String, String>("booked", "seat");
         Map<String, Object> settings = Map.of(

@@ -12,6 +12,7 @@ import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -236,9 +237,11 @@ final class ClusterRecover extends ChangingSubcommand {
         String what =
                 "group " + Names.escaped(group.groupId()) + " had committed offset " + committed + " of " + partition;
         if (group.members() > 0 || !obsolete) {
-            say(what + ". If it did so before the recovery, it skips new records; stop its members, then:"
-                    + "  raftlog group reset-offsets " + Names.shellWord(group.groupId()) + " --topic "
-                    + partition.topic() + ":" + partition.partition() + " --to " + end + " --apply");
+            say(what + ". If it did so before the recovery, it skips new records; stop its members, then:" + "  "
+                    + ShellCommand.of("group reset-offsets", group.groupId())
+                            .with("--topic", partition.topic() + ":" + partition.partition())
+                            .with("--to", end)
+                            .with("--apply"));
             return;
         }
         await(admin().resetOffsets(

@@ -8,6 +8,7 @@ import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.client.admin.Permission;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.ExitCode;
@@ -82,7 +83,8 @@ public final class GroupCommand {
             printList(
                     members,
                     this::table,
-                    "no running members; start one:  raftlog consume TOPIC -g " + Names.shellWord(group));
+                    "no running members; start one:  "
+                            + ShellCommand.of("consume", "TOPIC").with("-g", group));
             return ExitCode.OK;
         }
 
@@ -163,8 +165,9 @@ public final class GroupCommand {
                                     .lines(
                                             apply
                                                     ? "undone: " + of
-                                                    : "apply:  raftlog group undo " + Names.shellWord(group)
-                                                            + " --apply      (undoes " + of + ")"));
+                                                    : "apply:  "
+                                                            + ShellCommand.of("group undo", group)
+                                                                    .with("--apply") + "      (undoes " + of + ")"));
             return ExitCode.OK;
         }
     }

@@ -3,7 +3,7 @@ package io.raftlog.tools.cli.group;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.client.admin.Permission;
 import io.raftlog.model.Acl.Operation;
-import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.output.ExitCode;
 import java.time.Instant;
@@ -80,12 +80,12 @@ final class GroupResetOffsets extends ChangingSubcommand {
     }
 
     private String next(OffsetReset reset) {
-        String undo = "raftlog group undo " + Names.shellWord(group) + " --apply";
+        ShellCommand undo = ShellCommand.of("group undo", group).with("--apply");
         if (reset.moves().stream().allMatch(move -> move.problem().isEmpty())
                 && !new OffsetResetView(reset).changes()) {
             return "the group has these offsets already";
         }
-        return apply ? "undo:  " + undo : "apply:  " + arguments().command() + " --apply      (undo: " + undo + ")";
+        return apply ? "undo:  " + undo : "apply:  " + arguments().applyCommand() + "      (undo: " + undo + ")";
     }
 
     private ResetArguments arguments() {

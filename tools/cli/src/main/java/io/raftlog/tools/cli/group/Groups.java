@@ -6,6 +6,7 @@ import io.raftlog.client.error.RefusedException;
 import io.raftlog.metadata.DidYouMean;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -60,7 +61,7 @@ public final class Groups {
             throw CommandFailure.of(
                     ErrorCode.GROUP_NOT_EMPTY,
                     "group \"" + group.groupId() + "\" has running members",
-                    "stop them; list them: raftlog group members " + Names.shellWord(group.groupId()));
+                    "stop them; list them: " + ShellCommand.of("group members", group.groupId()));
         }
     }
 

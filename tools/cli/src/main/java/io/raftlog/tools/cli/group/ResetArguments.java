@@ -1,7 +1,7 @@
 package io.raftlog.tools.cli.group;
 
 import io.raftlog.client.admin.OffsetReset;
-import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.format.LogPosition;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.time.Instant;
@@ -65,11 +65,13 @@ public record ResetArguments(String group, @Nullable String to, long by, List<St
         return new OffsetReset.Scope(chosen);
     }
 
-    /** Returns the command line of the dry run. */
-    public String command() {
-        StringBuilder command = new StringBuilder("raftlog group reset-offsets ").append(Names.shellWord(group));
-        command.append(to == null ? " --by " + by : " --to " + Names.shellWord(to));
-        topics.forEach(topic -> command.append(" -t ").append(Names.shellWord(topic)));
-        return command.toString();
+    /** Returns the command line that applies the reset. */
+    public String applyCommand() {
+        ShellCommand command = ShellCommand.of("group reset-offsets", group);
+        command = to == null ? command.with("--by", by) : command.with("--to", to);
+        for (String topic : topics) {
+            command = command.with("-t", topic);
+        }
+        return command.with("--apply").toString();
     }
 }

@@ -10,6 +10,7 @@ import io.raftlog.client.error.OffsetOutOfRangeException;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.command.ReadingRange;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.command.Topics;
@@ -199,8 +200,11 @@ public final class ConsumeCommand extends Subcommand {
             throw CommandFailure.of(
                     e.code(),
                     e.reason(),
-                    "reset to the earliest offset:  raftlog group reset-offsets " + Names.shellWord(groupId)
-                            + " --to start -t " + topic + " --apply");
+                    "reset to the earliest offset:  "
+                            + ShellCommand.of("group reset-offsets", groupId)
+                                    .with("--to", "start")
+                                    .with("-t", topic)
+                                    .with("--apply"));
         }
         return ExitCode.OK;
     }

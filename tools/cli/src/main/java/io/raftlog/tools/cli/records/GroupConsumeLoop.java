@@ -10,7 +10,7 @@ import io.raftlog.client.StartFrom;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.format.LogPosition;
 import io.raftlog.tools.cli.format.RecordView;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -84,7 +84,7 @@ record GroupConsumeLoop(
         }
         throw CommandFailure.usage(
                 "--from is where a new group begins: start, end or @TIME",
-                "to move an existing group:  raftlog group reset-offsets " + Names.shellWord(group));
+                "to move an existing group:  " + ShellCommand.of("group reset-offsets", group));
     }
 
     private void read(

@@ -9,7 +9,7 @@ import io.raftlog.model.Acl.PermissionType;
 import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
@@ -143,7 +143,7 @@ public final class AclCommand {
                 throw CommandFailure.of(
                         ErrorCode.NOT_FOUND,
                         "there is no rule " + String.join(", and no rule ", missing),
-                        "list them:  raftlog acl list " + Names.shellWord(user));
+                        "list them:  " + ShellCommand.of("acl list", user));
             }
             return ExitCode.OK;
         }

@@ -11,7 +11,7 @@ import io.raftlog.model.ScramCredential;
 import io.raftlog.model.ScramMechanism;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
@@ -68,7 +68,7 @@ public final class UserCommand {
                         ErrorCode.UNKNOWN_USER,
                         "user \"" + name + "\" does not exist",
                         "list them:  raftlog user list",
-                        "or create it:  raftlog user create " + Names.shellWord(name)));
+                        "or create it:  " + ShellCommand.of("user create", name)));
     }
 
     private static List<String> mechanisms(UserListing user) {
@@ -113,8 +113,10 @@ public final class UserCommand {
                 if (created) {
                     lines.add(
                             acls.isEmpty()
-                                    ? "next:  raftlog acl add " + Names.shellWord(user) + " read topic NAME"
-                                    : "next:  raftlog user config " + Names.shellWord(user) + " --for java");
+                                    ? "next:  " + ShellCommand.of("acl add", user, "read", "topic", "NAME")
+                                    : "next:  "
+                                            + ShellCommand.of("user config", user)
+                                                    .with("--for", "java"));
                 }
                 return lines;
             }

@@ -5,7 +5,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.SecurityStatus;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -121,7 +121,7 @@ final class UserConfig extends Subcommand {
             throw CommandFailure.of(
                     e.code(),
                     "this is not the password of " + name,
-                    "to set a new one:  raftlog user password " + Names.shellWord(name));
+                    "to set a new one:  " + ShellCommand.of("user password", name));
         }
     }
 

@@ -3,7 +3,7 @@ package io.raftlog.tools.cli.topic;
 import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.command.Subcommand;
 import java.time.Duration;
@@ -54,6 +54,6 @@ record LongTransaction(String id, long ageMs, List<Integer> partitions) {
         return List.of(
                 "readers of " + partitions.stream().map(String::valueOf).collect(Collectors.joining(","))
                         + " wait for a transaction that began " + Units.duration(Duration.ofMillis(ageMs)) + " ago",
-                "  show its owner: raftlog transaction describe " + Names.shellWord(id));
+                "  show its owner: " + ShellCommand.of("transaction describe", id));
     }
 }

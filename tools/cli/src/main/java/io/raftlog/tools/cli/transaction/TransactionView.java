@@ -4,7 +4,7 @@ import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.client.admin.TransactionListing.State;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,7 +85,7 @@ record TransactionView(
         lines.add(
                 abortedInMs == null
                         ? "readers wait until it has ended there:  raftlog cluster health"
-                        : "readers wait for it there; abort it:  raftlog transaction abort " + Names.shellWord(id));
+                        : "readers wait for it there; abort it:  " + ShellCommand.of("transaction abort", id));
         return lines;
     }
 }

@@ -3,6 +3,7 @@ package io.raftlog.tools.console.groups;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.group.Groups;
 import io.raftlog.tools.cli.group.OffsetResetView;
@@ -49,7 +50,7 @@ final class GroupChanges {
                 "Reset offsets",
                 id,
                 plan(request, view.summary() + ". The reset can be undone.", plan),
-                arguments.command() + " --apply");
+                arguments.applyCommand());
     }
 
     private static ResetArguments arguments(Request request) {
@@ -129,7 +130,7 @@ final class GroupChanges {
                 "Undo the last reset",
                 id,
                 plan(request, summary, plan).withField(RESET_AT, Long.toString(resetAt.toEpochMilli())),
-                Links.command("group", "undo", id, "--apply"));
+                ShellCommand.of("group undo", id).with("--apply").toString());
     }
 
     static Response delete(Request request) throws Exception {
@@ -148,7 +149,7 @@ final class GroupChanges {
                 "Delete the group",
                 id,
                 Plan.of(request, summary, link(id)).confirming(confirmation),
-                Links.command("group", "delete", id));
+                ShellCommand.of("group delete", id).toString());
     }
 
     private static Plan plan(Request request, String summary, OffsetReset reset) {

@@ -4,6 +4,7 @@ import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupRebalance;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.group.GroupView;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Cells;
@@ -61,7 +62,11 @@ public record GroupPage(
                         .mapToObj(records -> chart(request, records, rebalances))
                         .findFirst(),
                 request.access());
-        return Response.page(Cells.id(id), "groups/group.jte", view, Links.command("group", "describe", id))
+        return Response.page(
+                        Cells.id(id),
+                        "groups/group.jte",
+                        view,
+                        ShellCommand.of("group describe", id).toString())
                 .under("Groups", "/groups")
                 .every(Duration.ofSeconds(2));
     }

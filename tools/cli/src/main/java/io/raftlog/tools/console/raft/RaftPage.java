@@ -1,6 +1,7 @@
 package io.raftlog.tools.console.raft;
 
 import io.raftlog.client.admin.Election;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.cluster.RaftGroup;
 import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Paging;
@@ -39,7 +40,11 @@ public record RaftPage(RaftPicture picture, Paging<GroupRow> rows, String topic,
         return topic.isEmpty()
                 ? Response.page("Raft", "raft/page.jte", view, Links.command("cluster", "raft"))
                         .every(refresh)
-                : Response.page(topic, "raft/page.jte", view, Links.command("cluster", "raft", topic))
+                : Response.page(
+                                topic,
+                                "raft/page.jte",
+                                view,
+                                ShellCommand.of("cluster raft", topic).toString())
                         .under("Raft", "/raft")
                         .every(refresh);
     }

@@ -2,6 +2,7 @@ package io.raftlog.tools.console.records;
 
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.format.LogPosition;
 import io.raftlog.tools.cli.format.RecordView;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -96,8 +97,12 @@ public record RecordPage(
                 Math.max(
                         offset + 1,
                         found.next().map(hit -> hit.offsets().from()).orElse(0L)));
-        String command =
-                Links.command("consume", topic, "-p", partition, "--from", offset, "--to", offset + 1, "-o", "json");
+        String command = ShellCommand.of("consume", topic)
+                .with("-p", partition)
+                .with("--from", offset)
+                .with("--to", offset + 1)
+                .with("-o", "json")
+                .toString();
         return Response.page(topic + "/" + partition + "@" + offset, "records/record.jte", view, command)
                 .under("Topics", "/topics")
                 .under(topic, Links.to("topics", topic))

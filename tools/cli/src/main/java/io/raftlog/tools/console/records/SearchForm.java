@@ -1,6 +1,7 @@
 package io.raftlog.tools.console.records;
 
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.format.LogPosition;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.console.web.Links;
@@ -9,7 +10,6 @@ import io.raftlog.tools.search.Order;
 import io.raftlog.tools.search.RecordFilter;
 import io.raftlog.tools.search.TopicSearch;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -88,17 +88,13 @@ public record SearchForm(String topic, String where, String partition, String fr
 
     /** The command that prints the same records, though always oldest first. */
     String command() {
-        List<String> words = new ArrayList<>(List.of("consume", topic));
-        addOption(words, "--where", where);
-        addOption(words, "--partition", partition);
-        addOption(words, "--from", isLive() ? "end" : from);
-        addOption(words, "--to", isLive() ? "" : to.isEmpty() ? "end" : to);
-        return Links.command(words.toArray());
+        ShellCommand command = with(ShellCommand.of("consume", topic), "--where", where);
+        command = with(command, "--partition", partition);
+        command = with(command, "--from", isLive() ? "end" : from);
+        return with(command, "--to", isLive() ? "" : to.isEmpty() ? "end" : to).toString();
     }
 
-    private static void addOption(List<String> words, String option, String value) {
-        if (!value.isEmpty()) {
-            words.addAll(List.of(option, value));
-        }
+    private static ShellCommand with(ShellCommand command, String option, String value) {
+        return value.isEmpty() ? command : command.with(option, value);
     }
 }

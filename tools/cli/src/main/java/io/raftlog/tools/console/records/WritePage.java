@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RecordMetadata;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.records.ProduceCommand;
 import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Request;
@@ -23,7 +24,10 @@ public record WritePage(String topic, int partitions, String apiUrl) {
         var view = new WritePage(
                 name, topic.partitions().size(), request.origin() + Links.to("api", "topics", name, "records"));
         return Response.page(
-                        "Write a record", "records/write.jte", view, Links.command("produce", name, "--key", "KEY"))
+                        "Write a record",
+                        "records/write.jte",
+                        view,
+                        ShellCommand.of("produce", name).with("--key", "KEY").toString())
                 .under("Topics", "/topics")
                 .under(name, Links.to("topics", name))
                 .under("Records", Links.to("topics", name, "records"));

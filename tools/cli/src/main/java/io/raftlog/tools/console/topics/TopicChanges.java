@@ -8,6 +8,7 @@ import io.raftlog.client.admin.TopicDescription;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.command.Topics;
 import io.raftlog.tools.cli.format.LogPosition;
@@ -55,22 +56,23 @@ final class TopicChanges {
         }
         String partitions = Integer.toString(topic.partitions().size());
         String replicas = Integer.toString(topic.replicationFactor());
-        List<Object> command =
-                new ArrayList<>(List.of("topic", "create", topic.name(), "-p", partitions, "-r", replicas));
+        ShellCommand command = ShellCommand.of("topic create", topic.name())
+                .with("-p", partitions)
+                .with("-r", replicas);
         List<List<String>> rows =
                 new ArrayList<>(List.of(List.of("Partitions", partitions), List.of("Replicas", replicas)));
         if (!topic.hidesConfigs()) {
             rows.add(List.of("Keeps", TopicDescriptionView.keeps(topic)));
         }
-        new TreeMap<>(wanted.configs()).forEach((key, value) -> {
-            command.addAll(List.of("-c", key + "=" + value));
-            rows.add(List.of(key, value));
-        });
+        for (var config : new TreeMap<>(wanted.configs()).entrySet()) {
+            command = command.with("-c", config.getKey() + "=" + config.getValue());
+            rows.add(List.of(config.getKey(), config.getValue()));
+        }
         return Plan.of(request, "This creates the topic " + topic.name() + ".", "/topics")
                 .withTable(List.of("Setting", "Value"), rows)
                 .withField("partitions", partitions)
                 .withField("replicas", replicas)
-                .page("Create a topic", Links.command(command.toArray()))
+                .page("Create a topic", command.toString())
                 .under("Topics", "/topics");
     }
 
@@ -106,17 +108,17 @@ final class TopicChanges {
             throw CommandFailure.usage("name either a setting or a number of partitions");
         }
         TopicChange change = TopicChange.of(before.name());
-        List<Object> command = new ArrayList<>(List.of("topic", "alter", before.name()));
+        ShellCommand command = ShellCommand.of("topic alter", before.name());
         String summary;
         if (partitions.isPresent()) {
             // The user accepts the break by applying a plan that describes it.
             change = change.withPartitions(partitions.getAsInt()).acceptingKeyOrderBreak();
-            command.addAll(List.of("-p", partitions.getAsInt(), "--accept-key-order-break"));
+            command = command.with("-p", partitions.getAsInt()).with("--accept-key-order-break");
             summary = "Keys then map to other partitions, so the records of one key lose their order across the change."
                     + " Partitions cannot be removed again.";
         } else {
             change = unset ? change.withoutConfig(key) : change.withConfig(key, value);
-            command.addAll(unset ? List.of("--unset", key) : List.of("-c", key + "=" + value));
+            command = unset ? command.with("--unset", key) : command.with("-c", key + "=" + value);
             summary = unset ? "This resets " + key + " to its default." : "This sets " + key + ".";
         }
         Topic after = request.await(request.admin().alterTopic(change, request.mode()));
@@ -142,7 +144,7 @@ final class TopicChanges {
             summary += " Records that the topic no longer keeps are deleted for good.";
         }
         Plan plan = Plan.of(request, summary, link(before)).withTable(List.of("Setting", "Now", "Then"), rows);
-        return page("Change the topic", before, plan, Links.command(command.toArray()));
+        return page("Change the topic", before, plan, command.toString());
     }
 
     private static List<String> compare(String name, Topic before, Topic after, Function<Topic, String> value) {
@@ -193,9 +195,13 @@ final class TopicChanges {
                                 .map(each -> each.partition() + ":" + each.then())
                                 .toArray(String[]::new))
                 .confirming(topic.name());
-        List<Object> command = new ArrayList<>(List.of("topic", "trim", topic.name(), "--before", before, "--apply"));
-        only.ifPresent(partition -> command.addAll(List.of("--partition", partition)));
-        return page("Trim the topic", topic, plan, Links.command(command.toArray()));
+        ShellCommand command = ShellCommand.of("topic trim", topic.name())
+                .with("--before", before)
+                .with("--apply");
+        if (only.isPresent()) {
+            command = command.with("--partition", only.getAsInt());
+        }
+        return page("Trim the topic", topic, plan, command.toString());
     }
 
     /** Trims to the offsets of the plan. The position itself may by now cover records that the user has not seen there. */
@@ -241,7 +247,7 @@ final class TopicChanges {
                 "Delete the topic",
                 topic,
                 Plan.of(request, summary, link(topic)).confirming(topic.name()),
-                Links.command("topic", "delete", topic.name()));
+                ShellCommand.of("topic delete", topic.name()).toString());
     }
 
     /** Describes the request's topic. Refuses to apply a plan that was made for an earlier topic of this name. */

@@ -2,6 +2,7 @@ package io.raftlog.tools.console.topics;
 
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicDescription;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.topic.TopicDescriptionView;
 import io.raftlog.tools.console.groups.GroupRow;
@@ -56,7 +57,11 @@ public record TopicPage(
                 request.watch().groupLags(),
                 cluster.denied() ? Optional.empty() : Optional.of(chart(request, cluster, name)),
                 request.access());
-        return Response.page(name, "topics/topic.jte", view, Links.command("topic", "describe", name))
+        return Response.page(
+                        name,
+                        "topics/topic.jte",
+                        view,
+                        ShellCommand.of("topic describe", name).toString())
                 .under("Topics", "/topics")
                 .every(Duration.ofSeconds(2));
     }

@@ -3,6 +3,7 @@ package io.raftlog.tools.console.transactions;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.console.web.Cells;
@@ -86,7 +87,9 @@ public record TransactionList(
                                 .map(topic -> List.of(topic.getKey(), topic.getValue()))
                                 .toList())
                 .withField(STARTED_AT, open.startedAt().toString())
-                .page("Abort a transaction", Links.command("transaction", "abort", id))
+                .page(
+                        "Abort a transaction",
+                        ShellCommand.of("transaction abort", id).toString())
                 .under("Transactions", "/transactions");
     }
 }

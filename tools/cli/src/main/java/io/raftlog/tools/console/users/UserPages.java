@@ -11,6 +11,7 @@ import io.raftlog.model.Acl;
 import io.raftlog.model.ScramCredential;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.security.AclCommand;
@@ -121,7 +122,11 @@ public final class UserPages {
         }
         var view = new Details(
                 user, Paging.of(request, AclCommand.applyingTo(name, acls)), question, decision, request.mayChange());
-        return Response.page(name, "users/user.jte", view, command(List.of("acl", "list"), name))
+        return Response.page(
+                        name,
+                        "users/user.jte",
+                        view,
+                        ShellCommand.of("acl list", name).toString())
                 .under("Users", "/users");
     }
 
@@ -137,8 +142,11 @@ public final class UserPages {
         // The shown command is parsed, so that it cannot differ from what the page does.
         List<Acl> acls = CommandLine.populateCommand(new Grants(), options.toArray(String[]::new))
                 .aclsOf(name);
-        options.addAll(0, List.of("user", "create"));
         if (request.mode() == ChangeMode.DRY_RUN) {
+            ShellCommand command = ShellCommand.of("user create", name);
+            for (String option : options) {
+                command = command.with(option);
+            }
             request.await(security(request).createUser(new User(name, List.of()), acls, ChangeMode.DRY_RUN));
             return withRules(
                             Plan.of(
@@ -147,7 +155,7 @@ public final class UserPages {
                                             + Units.plural(acls.size(), "rule") + ".",
                                     "/users"),
                             acls)
-                    .page("Create a user", command(options, name));
+                    .page("Create a user", command.toString());
         }
         String password = UserCommand.generatePassword();
         request.await(security(request)
@@ -161,14 +169,9 @@ public final class UserPages {
         if (request.mode() == ChangeMode.DRY_RUN) {
             String summary = "Replace the password of " + name + " with a generated one. "
                     + (disconnects ? "Its sessions end." : "Its open connections and sessions go on.");
+            ShellCommand command = ShellCommand.of("user password", name);
             return Plan.of(request, summary, Links.to("users", name))
-                    .page(
-                            "Replace a password",
-                            command(
-                                    disconnects
-                                            ? List.of("user", "password", "--disconnect")
-                                            : List.of("user", "password"),
-                                    name));
+                    .page("Replace a password", (disconnects ? command.with("--disconnect") : command).toString());
         }
         String password = UserCommand.generatePassword();
         request.await(
@@ -183,7 +186,9 @@ public final class UserPages {
                         "The password of " + name,
                         "users/password.jte",
                         new NewPassword(name, password),
-                        command(List.of("user", "config", "--for", "java"), name))
+                        ShellCommand.of("user config", name)
+                                .with("--for", "java")
+                                .toString())
                 .under("Users", "/users");
     }
 
@@ -199,7 +204,7 @@ public final class UserPages {
                 + (deleted.keptAcls().isEmpty() ? "" : " Its rules that deny are kept.");
         return withRules(Plan.of(request, summary, Links.to("users", name)), deleted.deletedAcls())
                 .confirming(name)
-                .page("Delete a user", command(List.of("user", "delete"), name));
+                .page("Delete a user", ShellCommand.of("user delete", name).toString());
     }
 
     private static Response addRule(Request request) throws Exception {
@@ -276,12 +281,5 @@ public final class UserPages {
                 AclView.of(acls).stream()
                         .map(acl -> List.of(acl.permission(), acl.operation(), acl.resource(), acl.from()))
                         .toList());
-    }
-
-    /** A name that looks like an option follows a double dash. */
-    private static String command(List<String> words, String user) {
-        return Links.command(
-                Stream.concat(words.stream(), user.startsWith("-") ? Stream.of("--", user) : Stream.of(user))
-                        .toArray());
     }
 }

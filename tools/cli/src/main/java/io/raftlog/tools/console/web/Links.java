@@ -36,7 +36,7 @@ public final class Links {
         return text.isEmpty() ? link : link + (link.contains("?") ? "&" : "?") + encode(name) + "=" + encode(text);
     }
 
-    /** Returns a command of {@code raftlog} that is safe to paste into a shell. */
+    /** Returns a command of {@code raftlog} with quoted words. One with a name that a client has chosen needs {@code ShellCommand}. */
     public static String command(Object... words) {
         return Stream.of(words)
                 .map(String::valueOf)
