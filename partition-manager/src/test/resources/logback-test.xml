@@ -4,5 +4,6 @@
     <encoder><pattern>%d{HH:mm:ss.SSS} %-5level %logger{20} %msg%n</pattern></encoder>
   </appender>
   <logger name="org.apache.ratis" level="ERROR"/>
+  <logger name="org.apache.ratis.util.JmxRegister" level="OFF"/>
   <root level="WARN"><appender-ref ref="STDERR"/></root>
 </configuration>

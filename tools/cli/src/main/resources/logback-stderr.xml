@@ -11,6 +11,8 @@
   <logger name="io.raftlog.broker.NoticeLog" level="INFO"/>
   <logger name="org.apache.ratis" level="WARN"/>
   <logger name="org.apache.ratis.client.impl.OrderedAsync" level="OFF"/>
+  <!-- Ratis names a group's MBean by six bytes of its id, so the names of partitions collide. Nothing reads the MBeans. -->
+  <logger name="org.apache.ratis.util.JmxRegister" level="OFF"/>
   <!-- It reports failed writes of raft-meta.conf, which nothing reads. -->
   <logger name="org.apache.ratis.server.storage.RaftStorage" level="OFF"/>
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>

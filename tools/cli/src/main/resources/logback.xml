@@ -13,6 +13,8 @@
   <!-- At DEBUG, gRPC logs the headers of each call, which have passwords and tokens. -->
   <logger name="io.grpc.netty.NettyClientHandler" level="ERROR"/>
   <logger name="io.grpc.netty.NettyServerHandler" level="ERROR"/>
+  <!-- Ratis names a group's MBean by six bytes of its id, so the names of partitions collide. Nothing reads the MBeans. -->
+  <logger name="org.apache.ratis.util.JmxRegister" level="OFF"/>
   <root level="${raftlog.log.level:-ERROR}">
     <appender-ref ref="stderr"/>
   </root>
