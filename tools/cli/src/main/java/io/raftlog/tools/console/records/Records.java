@@ -15,8 +15,8 @@ public final class Records {
     private Records() {}
 
     public static Section section() {
-        Permits searches = new Permits(MAX_SEARCHES, "searches");
-        Permits writes = new Permits(MAX_WRITES, "writes");
+        Permits searches = new Permits(MAX_SEARCHES, "searches", System::nanoTime);
+        Permits writes = new Permits(MAX_WRITES, "writes", System::nanoTime);
         String records = "/topics/{topic}/records";
         String record = records + "/{partition}/{offset}";
         return Section.of(

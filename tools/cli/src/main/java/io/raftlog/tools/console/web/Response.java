@@ -60,10 +60,6 @@ public sealed interface Response {
         public Streamed(String contentType, Map<String, String> headers, Body body) {
             this(contentType, headers, body, () -> {});
         }
-
-        public Streamed releasing(Runnable resource) {
-            return new Streamed(contentType, headers, body, resource);
-        }
     }
 
     /** Any other content. The array is not copied. */

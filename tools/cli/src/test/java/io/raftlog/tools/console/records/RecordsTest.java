@@ -21,6 +21,9 @@ import io.raftlog.tools.cli.output.Json;
 import io.raftlog.tools.console.TestConsole;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Links;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -326,6 +329,41 @@ class RecordsTest {
             process.destroyForcibly().waitFor();
         }
         assertThat(console.page("/topics/hostile/records/0/0")).contains("too large to show");
+    }
+
+    @Slow("waits until a download counts as stalled")
+    @Test
+    void stalledDownloadsGiveWayToASearch() throws Exception {
+        create("stalled", 1);
+        // The record is larger than the buffers of a socket.
+        writeCompressed(ProducerRecord.of("stalled", new byte[15 << 20]));
+        String path = "/topics/stalled/records/0/0/download";
+
+        try (Socket first = stall(path);
+                Socket second = stall(path)) {
+            await().atMost(DEADLINE)
+                    .until(() -> console.get("/topics/stalled/records").statusCode() == 200);
+
+            // A download that is cut off must not look complete.
+            assertThat(List.of(isComplete(first), isComplete(second))).contains(false);
+        }
+    }
+
+    /** Requests a path, and reads only the beginning of the response. */
+    private static Socket stall(String path) throws IOException {
+        var socket = new Socket();
+        socket.setReceiveBufferSize(4 << 10);
+        socket.connect(new InetSocketAddress(
+                "127.0.0.1", URI.create(console.url(Access.CHANGE)).getPort()));
+        socket.getOutputStream()
+                .write(("GET " + path + " HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n").getBytes(UTF_8));
+        assertThat(new String(socket.getInputStream().readNBytes(12), UTF_8)).isEqualTo("HTTP/1.1 200");
+        return socket;
+    }
+
+    /** Reads the rest of a chunked response, and returns whether it has its last chunk. */
+    private static boolean isComplete(Socket socket) throws IOException {
+        return new String(socket.getInputStream().readAllBytes(), UTF_8).endsWith("\r\n0\r\n\r\n");
     }
 
     private static ProducerRecord<byte[], byte[]> hostile(int partition, byte[] value) {
