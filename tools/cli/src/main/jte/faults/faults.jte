@@ -6,10 +6,16 @@
 @import java.time.Duration
 @import java.util.Locale
 @param FaultsView view
-!{var run = view.run().orElse(null); var phase = view.phase(); boolean locked = !view.mayChange();}
+!{var run = view.run().orElse(null); var phase = view.phase(); boolean locked = !view.mayChange() || view.needsShell();}
 !{var leader = view.leader(); var repair = view.repair().orElse(null);}
 <form method="post" action="/faults" hx-post="/faults" hx-swap="none" hx-sync="this:drop" hx-indicator="this">
 <div id="faults" class="stack" hx-swap-oob="morph">
+  <div class="callout warn" hidden="${!view.needsShell() || repair == null}">
+    @if(view.needsShell() && repair != null)
+      <p>No node can check your permission, because none is running. Use the shell:</p>
+      @template.parts.command(repair.command())
+    @endif
+  </div>
   <ol class="steps">
     <li class="card">
       <button name="writer" value="${phase == WriterRun.Phase.FINISHED ? "start" : "stop"}" class="${phase == WriterRun.Phase.FINISHED ? "primary" : null}" disabled="${locked || phase == WriterRun.Phase.FINISHING}">${phase == WriterRun.Phase.FINISHED ? "Start writing" : phase == WriterRun.Phase.WRITING ? "Stop writing" : "Finishing"}</button>

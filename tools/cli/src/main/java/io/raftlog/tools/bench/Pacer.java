@@ -1,6 +1,7 @@
 package io.raftlog.tools.bench;
 
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 
 /**
  * Schedules the send time of each record in a benchmark. With a fixed rate the schedule is independent of the
@@ -21,11 +22,16 @@ public interface Pacer {
      * core away from the nodes under test.
      */
     static Pacer ofRate(double perSecond, long startNanos) {
+        return ofRate(perSecond, startNanos, System::nanoTime);
+    }
+
+    /** Like {@link #ofRate(double, long)}, with this monotonic clock. */
+    static Pacer ofRate(double perSecond, long startNanos, LongSupplier nanoTime) {
         double intervalNanos = 1e9 / perSecond;
         long minPauseNanos = perSecond > 10_000 ? 500_000 : 0;
         return index -> {
             long due = startNanos + Math.round(index * intervalNanos);
-            for (long remaining = due - System.nanoTime(); remaining > 0; remaining = due - System.nanoTime()) {
+            for (long remaining = due - nanoTime.getAsLong(); remaining > 0; remaining = due - nanoTime.getAsLong()) {
                 LockSupport.parkNanos(Math.max(remaining, minPauseNanos));
             }
             return due;

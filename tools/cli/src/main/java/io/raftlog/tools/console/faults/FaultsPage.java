@@ -12,6 +12,7 @@ import io.raftlog.tools.console.web.Response;
 import io.raftlog.tools.console.web.Route;
 import io.raftlog.tools.console.web.Section;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.ServiceLoader;
@@ -63,6 +64,7 @@ public final class FaultsPage {
                 faults.starting(),
                 faults.startFailure(),
                 dataOption,
+                cluster.keys().isPresent(),
                 request.mayChange());
         return Response.page("Faults", "faults/faults.jte", view, "raftlog demo")
                 .every(REFRESH_INTERVAL);
@@ -114,7 +116,8 @@ public final class FaultsPage {
             if (last != null && last.status().phase() != WriterRun.Phase.FINISHED) {
                 throw writerIsRunning();
             }
-            run = WriterRun.start(cluster, provider());
+            run = WriterRun.start(
+                    cluster, cluster.clientConfig(), provider(), InstantSource.system(), System::nanoTime);
         } finally {
             startingWriter.unlock();
         }

@@ -33,11 +33,17 @@ public record FaultsView(
         Optional<String> starting,
         Optional<ErrorReport> startFailure,
         List<String> dataOption,
+        boolean secured,
         boolean mayChange) {
     private static final int MAX_EVENTS = 4;
 
     /** A button, with the parameter that it posts. */
     public record Repair(String name, String value, String reason, String command) {}
+
+    /** Whether every action would fail, because a node must check the user's permission and none is running. */
+    public boolean needsShell() {
+        return secured && inState(NodeState.RUNNING).isEmpty();
+    }
 
     public WriterRun.Phase phase() {
         return run.map(WriterRun.Status::phase).orElse(WriterRun.Phase.FINISHED);

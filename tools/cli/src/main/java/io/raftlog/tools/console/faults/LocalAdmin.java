@@ -2,11 +2,16 @@ package io.raftlog.tools.console.faults;
 
 import io.raftlog.client.admin.Permission;
 import io.raftlog.model.Acl.Operation;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Route;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** Guards what no node can check: signals to processes, and files on this machine. */
-final class LocalAdmin {
+public final class LocalAdmin {
     private LocalAdmin() {}
 
     /**
@@ -20,5 +25,20 @@ final class LocalAdmin {
             }
             return handler.handle(request);
         };
+    }
+
+    /**
+     * Throws {@link CommandFailure} with the command that starts a secured cluster, if all its nodes are stopped. The console
+     * cannot offer a button for that, because it has no way to tell who asks.
+     */
+    public static void requireNodeForLogin(LocalCluster cluster, List<String> dataOption) {
+        if (cluster.keys().isPresent() && !cluster.isRunning()) {
+            Object[] start = Stream.concat(Stream.of("local", "start"), dataOption.stream())
+                    .toArray();
+            throw CommandFailure.of(
+                    ErrorCode.UNREACHABLE,
+                    "no node can check the login, because none is running",
+                    "start them:  " + Links.command(start));
+        }
     }
 }

@@ -13,6 +13,7 @@ import io.raftlog.tools.cluster.LocalCluster.NodeState;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,8 +76,9 @@ public final class WriterRun implements AutoCloseable {
 
     private final LocalCluster cluster;
     private final ClientConfig config;
-    private final Instant started = Instant.now();
-    private final long startNanos = System.nanoTime();
+    private final LongSupplier nanoTime;
+    private final Instant started;
+    private final long startNanos;
     private final AckTimeline timeline = new AckTimeline();
     private final ScheduledExecutorService threads =
             Executors.newScheduledThreadPool(3, DaemonThreads.numbered("faults-writer"));
@@ -95,19 +98,33 @@ public final class WriterRun implements AutoCloseable {
     private Optional<ErrorReport> writeFailure = Optional.empty();
     private Optional<ErrorReport> checkFailure = Optional.empty();
 
-    private WriterRun(LocalCluster cluster, ClientConfig config) {
+    private WriterRun(LocalCluster cluster, ClientConfig config, InstantSource clock, LongSupplier nanoTime) {
         this.cluster = cluster;
         this.config = config;
+        this.nanoTime = nanoTime;
+        this.started = clock.instant();
+        this.startNanos = nanoTime.getAsLong();
     }
 
-    /** Replaces the topic, and starts to write in the background. Throws if the topic cannot be replaced. */
-    static WriterRun start(LocalCluster cluster, Workload.Provider provider)
+    /**
+     * Replaces the topic, and starts to write in the background. Throws if the topic cannot be replaced.
+     *
+     * @param cluster has the processes to observe
+     * @param clock only dates the start
+     * @param nanoTime a monotonic clock, for the rate, the pauses and the deadlines
+     */
+    static WriterRun start(
+            LocalCluster cluster,
+            ClientConfig config,
+            Workload.Provider provider,
+            InstantSource clock,
+            LongSupplier nanoTime)
             throws ExecutionException, InterruptedException {
-        ClientConfig config = cluster.clientConfig();
+
         try (RaftlogClient client = RaftlogClient.connect(config)) {
             replaceTopic(client.admin());
         }
-        var run = new WriterRun(cluster, config);
+        var run = new WriterRun(cluster, config, clock, nanoTime);
         run.begin(provider);
         return run;
     }
@@ -124,7 +141,7 @@ public final class WriterRun implements AutoCloseable {
 
     @SuppressWarnings("FutureReturnValueIgnored") // The tasks keep their failures for the page.
     private synchronized void begin(Workload.Provider provider) {
-        Pacer pacer = Pacer.ofRate(RECORDS_PER_SECOND, startNanos);
+        Pacer pacer = Pacer.ofRate(RECORDS_PER_SECOND, startNanos, nanoTime);
         LongPredicate awaitTurn = index -> {
             pacer.awaitTurn(index);
             return isWriting();
@@ -258,6 +275,6 @@ public final class WriterRun implements AutoCloseable {
     }
 
     private long nowMs() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+        return TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - startNanos);
     }
 }
