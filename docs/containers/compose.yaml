@@ -19,6 +19,7 @@ x-environment: &environment
   RAFTLOG_SECURITY_FILE: /etc/raftlog/keys/cluster.pem
   RAFTLOG_SECURITY_ADMIN_PASSWORD_FILE: /etc/raftlog/keys/admin.password
   RAFTLOG_CONSOLE_ACCESS: change
+  RAFTLOG_CONSOLE_PEERS: 127.0.0.1:19301,127.0.0.1:19302,127.0.0.1:19303
 
 services:
   # Creates the cluster's keys and the password of the user admin, once. A new volume at this path belongs to the nodes' user.

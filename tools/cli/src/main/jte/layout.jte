@@ -48,6 +48,9 @@
       @endif
     </header>
     <p id="stale" class="callout warn" role="status" hidden></p>
+    @if(!layout.peers().isEmpty())
+      <p id="peers" class="muted">Another node may know more:@for(Response.Link peer : layout.peers()) <a href="${peer.href()}">${peer.text()}</a>@endfor</p>
+    @endif
     @if(!layout.message().isEmpty())
       <p class="callout ok" role="status">${layout.message()}</p>
     @endif

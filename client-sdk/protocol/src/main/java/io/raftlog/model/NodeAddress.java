@@ -2,6 +2,7 @@ package io.raftlog.model;
 
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,8 @@ public record NodeAddress(String host, int port) {
             Pattern.compile("(\\[(?<ipv6>[^\\[\\]\\s]+)]|(?<host>[^\\[\\]:/\\s]+)):(?<port>[0-9]{1,9})");
 
     private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.[0-9]+){3}|::1|0:0:0:0:0:0:0:1");
+
+    private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
 
     public NodeAddress {
         if (host.isBlank()) {
@@ -87,6 +90,11 @@ public record NodeAddress(String host, int port) {
     /** Whether the host is {@code localhost} or a loopback address. Names are not resolved. */
     public boolean isLoopback() {
         return LOOPBACK.matcher(host).matches();
+    }
+
+    /** Whether the host stands for all interfaces, which can be bound but not connected to. */
+    public boolean isWildcard() {
+        return WILDCARDS.contains(host);
     }
 
     private @Nullable String hostOfUri() {

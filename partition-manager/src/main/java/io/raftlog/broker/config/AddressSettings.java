@@ -26,7 +26,7 @@ final class AddressSettings {
     private static final NodeAddress DEFAULT_RAFT_ADDRESS = new NodeAddress("127.0.0.1", 9501);
 
     private static final String WILDCARD = "0.0.0.0";
-    static final Set<String> WILDCARDS = Set.of(WILDCARD, "::", "0:0:0:0:0:0:0:0");
+
     private static final Pattern NUMERIC = Pattern.compile("[0-9]+(\\.[0-9]+){3}|.*:.*");
 
     private final Map<String, ConfigSource.Setting> settings;
@@ -130,7 +130,7 @@ final class AddressSettings {
             boolean mayBeLoopback)
             throws NodeStartException {
         NodeAddress own = raftAdvertised();
-        if (set.isEmpty() && WILDCARDS.contains(listen.host()) && listen.port() != 0 && !own.isLoopback()) {
+        if (set.isEmpty() && listen.isWildcard() && listen.port() != 0 && !own.isLoopback()) {
             return Optional.of(new NodeAddress(own.host(), listen.port()));
         }
         if (!(mayBeLoopback && set.orElse(listen).isLoopback())) {
@@ -179,7 +179,7 @@ final class AddressSettings {
     private NodeAddress requireReachable(NodeAddress address, String advertised, String key, String audience)
             throws NodeStartException {
         try {
-            if (WILDCARDS.contains(address.host())) {
+            if (address.isWildcard()) {
                 throw new IllegalArgumentException("\"" + address + "\": the wildcard address cannot be connected to");
             }
             address.requireDialableHost();

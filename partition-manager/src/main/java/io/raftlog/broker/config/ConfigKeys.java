@@ -33,6 +33,7 @@ public final class ConfigKeys {
     static final String CONSOLE_LISTEN = "console.listen";
     static final String CONSOLE_ACCESS = "console.access";
     static final String CONSOLE_HOSTS = "console.hosts";
+    static final String CONSOLE_PEERS = "console.peers";
     public static final String ADMIN_PASSWORD_FILE = "security.admin.password.file";
     static final String SUPERUSERS = "security.superusers";
     static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
@@ -233,6 +234,15 @@ public final class ConfigKeys {
                     MEDIUM,
                     "Further host names under which browsers reach the console, separated by commas. The node's own"
                             + " names, localhost and IP addresses need no entry.")
+            .define(
+                    CONSOLE_PEERS,
+                    STRING,
+                    "",
+                    ConfigRules.addresses(),
+                    MEDIUM,
+                    "Addresses at which browsers reach the other nodes' consoles, separated by commas."
+                            + " A page links to them when it is out of date. Empty: the founding nodes' hosts"
+                            + " with this console's port, unless it is on loopback.")
             .define(
                     RAFT_LISTEN,
                     STRING,

@@ -83,6 +83,13 @@ final class ConfigRules {
                 value -> ListenerList.parse(value).values().forEach(NodeAddress::requireDialable));
     }
 
+    static ConfigDef.Validator addresses() {
+        return rule(
+                "host:port,..",
+                value -> split(value)
+                        .forEach(address -> NodeAddress.parse(address).requireDialable()));
+    }
+
     static ConfigDef.Validator hosts() {
         return rule(
                 "host,host,..", value -> split(value).forEach(host -> new NodeAddress(host, 0).requireDialableHost()));

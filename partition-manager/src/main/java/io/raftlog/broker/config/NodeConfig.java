@@ -107,8 +107,9 @@ public record NodeConfig(
      *
      * @param access {@code status}, {@code records} or {@code change}
      * @param hosts the host names besides the node's own
+     * @param peers the other nodes' consoles; empty if none is configured
      */
-    public record Console(NodeAddress listen, String access, List<String> hosts) {}
+    public record Console(NodeAddress listen, String access, List<String> hosts, List<NodeAddress> peers) {}
 
     public record TopicDefaults(int partitions, int replicationFactor) {}
 
@@ -175,7 +176,7 @@ public record NodeConfig(
                         tls.extraHosts().stream(),
                         Stream.of("localhost", "127.0.0.1", "::1"))
                 .flatMap(hosts -> hosts)
-                .filter(host -> !AddressSettings.WILDCARDS.contains(host))
+                .filter(host -> !new NodeAddress(host, 0).isWildcard())
                 .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
@@ -315,7 +316,13 @@ public record NodeConfig(
         private Console console(NodeAddress listen) {
             String access = text(ConfigKeys.CONSOLE_ACCESS);
             String byDefault = listen.isLoopback() ? "change" : "status";
-            return new Console(listen, access.isEmpty() ? byDefault : access, list(ConfigKeys.CONSOLE_HOSTS));
+            return new Console(
+                    listen,
+                    access.isEmpty() ? byDefault : access,
+                    list(ConfigKeys.CONSOLE_HOSTS),
+                    list(ConfigKeys.CONSOLE_PEERS).stream()
+                            .map(NodeAddress::parse)
+                            .toList());
         }
 
         private List<String> list(String key) {

@@ -78,6 +78,7 @@ public final class TestConsole implements AutoCloseable {
                             new NodeAddress("127.0.0.1", 0),
                             access,
                             Set.of("console.example"),
+                            List.of(),
                             null,
                             () -> false,
                             () -> config),

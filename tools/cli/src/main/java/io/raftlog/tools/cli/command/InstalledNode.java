@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * @param file the configuration file; null if the environment has the whole configuration, as in a container
  */
 public record InstalledNode(@Nullable Path file, Map<String, String> environment) {
-    private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
 
     /**
      * Returns the node that is configured as a service on this machine, or in this container; empty if there is none.
@@ -129,6 +128,6 @@ public record InstalledNode(@Nullable Path file, Map<String, String> environment
 
     /** Returns the address that a client on this machine uses to connect to the given listen address. */
     public static NodeAddress connectable(NodeAddress listen) {
-        return WILDCARDS.contains(listen.host()) ? new NodeAddress("127.0.0.1", listen.port()) : listen;
+        return listen.isWildcard() ? new NodeAddress("127.0.0.1", listen.port()) : listen;
     }
 }

@@ -11,6 +11,7 @@ import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalConsole;
 import io.raftlog.tools.console.Console;
 import io.raftlog.tools.console.faults.FaultsPage;
+import io.raftlog.tools.console.faults.LocalAdmin;
 import io.raftlog.tools.console.faults.VerifyPages;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Section;
@@ -57,15 +58,20 @@ public final class ConsoleCommand extends LocalSubcommand {
                 : namesCluster() ? Optional.empty() : LocalCluster.open(dataDirectory());
         ClientConfig config = local.map(LocalCluster::clientConfig).orElseGet(this::clientConfig);
         List<Section> sections = Console.sections();
+        boolean isDefault = local.stream()
+                .allMatch(cluster -> cluster.root()
+                        .equals(defaultDataDirectory().toAbsolutePath().normalize()));
+        List<String> dataOption = isDefault ? List.of() : List.of("--data", shownDirectory());
         local.ifPresent(cluster -> {
-            boolean isDefault = cluster.root()
-                    .equals(defaultDataDirectory().toAbsolutePath().normalize());
-            sections.add(FaultsPage.section(cluster, isDefault ? List.of() : List.of("--data", shownDirectory())));
+            sections.add(FaultsPage.section(cluster, dataOption));
             sections.add(VerifyPages.section(cluster, stdio().directory().resolve(ReportFolder.DEFAULT_PARENT)));
         });
 
         var settings =
-                new WebServer.Settings(address, access, Set.of(), null, () -> config.tls() != null, () -> config);
+                new WebServer.Settings(address, access, Set.of(), List.of(), null, () -> config.tls() != null, () -> {
+                    local.ifPresent(cluster -> LocalAdmin.requireNodeForLogin(cluster, dataOption));
+                    return config;
+                });
         try (var server = new WebServer(settings, sections, RaftlogClient::connect)) {
             output().print(new Started(server.url()), started -> List.of(LocalConsole.URL_PREFIX + started.url()));
             stdio().out().flush();

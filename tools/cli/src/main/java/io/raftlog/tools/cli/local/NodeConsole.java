@@ -5,6 +5,7 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Tls;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -50,6 +51,7 @@ final class NodeConsole {
                 console.listen(),
                 Access.valueOf(console.access().toUpperCase(Locale.ROOT)),
                 hosts,
+                peers(config),
                 // Passwords must not cross a network in the clear.
                 console.listen().isLoopback()
                         ? null
@@ -65,6 +67,32 @@ final class NodeConsole {
                     "cannot open the console's port " + console.listen() + ": " + e.getMessage(),
                     "stop the process that has the port, or change console.listen");
         }
+    }
+
+    /** The host of the console's address for a browser, which cannot connect to a wildcard address. */
+    static String host(NodeConfig config) {
+        NodeAddress listen = config.console().orElseThrow().listen();
+        return listen.isWildcard()
+                ? config.addresses()
+                        .clients()
+                        .get(0)
+                        .advertised()
+                        .map(NodeAddress::host)
+                        .orElse("127.0.0.1")
+                : listen.host();
+    }
+
+    /** The other nodes' consoles. Unless they are configured, their port is assumed to be that of this one. */
+    static List<NodeAddress> peers(NodeConfig config) {
+        NodeConfig.Console console = config.console().orElseThrow();
+        if (!console.peers().isEmpty() || console.listen().isLoopback()) {
+            return console.peers();
+        }
+        return config.otherFounders().stream()
+                .filter(raft -> !raft.isLoopback())
+                .map(raft -> new NodeAddress(raft.host(), console.listen().port()))
+                .distinct()
+                .toList();
     }
 
     private static ClientConfig cluster(Node node, NodeConfig config) {

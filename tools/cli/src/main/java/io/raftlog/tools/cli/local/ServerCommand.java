@@ -119,7 +119,7 @@ public final class ServerCommand {
             node.serveClusterHealth(new ClusterCheck(node, config)::check);
             // If the console cannot start, the process exits, and the shutdown hook closes the node.
             try (WebServer console = NodeConsole.start(node, config)) {
-                String url = console == null ? null : console.url();
+                String url = console == null ? null : console.url(NodeConsole.host(config));
                 node.ready()
                         .thenRun(() -> announce(config, node, url, Duration.ofNanos(System.nanoTime() - startNanos)));
                 node.stopped().get();

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.net.httpserver.HttpExchange;
 import gg.jte.ContentType;
 import gg.jte.TemplateEngine;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.output.CommandFailure;
@@ -164,7 +165,7 @@ public final class Exchange {
                             "start it with console.access=" + route.access().label()
                                     + ", or run one of your own:  raftlog console");
                 }
-                String origin = (site.settings().tls() == null ? "http://" : "https://") + host;
+                String origin = site.settings().scheme() + host;
                 return route.handler()
                         .handle(new Request(origin, path, variables.get(), parameters, body, access, this::session));
             }
@@ -349,7 +350,18 @@ public final class Exchange {
                 session == null ? "" : session.user(),
                 site.settings().access(),
                 message.map(Exchange::decodeMessage).orElse(""),
-                url);
+                url,
+                showsNavigation ? peers() : List.of());
+    }
+
+    private List<Response.Link> peers() {
+        // A path that begins with a slash cannot change the host of a link.
+        String page = isGet && path.startsWith("/") ? url : "/";
+        return site.settings().peers().stream()
+                .map(NodeAddress::toString)
+                .filter(peer -> !peer.equals(header("Host")))
+                .map(peer -> new Response.Link(peer, site.settings().scheme() + peer + page))
+                .toList();
     }
 
     private static String decodeMessage(String cookie) {

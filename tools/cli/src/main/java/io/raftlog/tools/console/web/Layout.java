@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param user empty without a login
  * @param message what the last change did; may be empty
  * @param url the path and query to poll
+ * @param peers this page on other nodes' consoles. The style sheet shows them while the page is stale or the cluster unhealthy
  */
 public record Layout(
         Response.Page page,
@@ -22,7 +23,8 @@ public record Layout(
         String user,
         Access access,
         String message,
-        String url) {
+        String url,
+        List<Response.Link> peers) {
     /** Pages that do not refresh still poll the health in the header. */
     static final String STATUS_PATH = "/status";
 

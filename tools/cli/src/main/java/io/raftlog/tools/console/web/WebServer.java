@@ -45,6 +45,7 @@ public final class WebServer implements AutoCloseable {
     /**
      * @param listen the port may be 0
      * @param hosts the host names to answer to, besides {@code localhost} and IP addresses
+     * @param peers other consoles of the cluster, with the same scheme. This one may be among them
      * @param tls null for plain HTTP
      * @param needsLogin asked for each request, because a running cluster can be secured
      * @param cluster called for each new session. Its TLS is used only with a login, and its credentials never
@@ -53,9 +54,14 @@ public final class WebServer implements AutoCloseable {
             NodeAddress listen,
             Access access,
             Set<String> hosts,
+            List<NodeAddress> peers,
             @Nullable SSLContext tls,
             BooleanSupplier needsLogin,
-            Supplier<ClientConfig> cluster) {}
+            Supplier<ClientConfig> cluster) {
+        String scheme() {
+            return tls == null ? "http://" : "https://";
+        }
+    }
 
     private final Settings settings;
     private final HttpServer server;
@@ -107,8 +113,12 @@ public final class WebServer implements AutoCloseable {
 
     /** Such as {@code http://127.0.0.1:9400}, with the bound port. */
     public String url() {
-        return (settings.tls() == null ? "http://" : "https://")
-                + new NodeAddress(settings.listen().host(), server.getAddress().getPort());
+        return url(settings.listen().host());
+    }
+
+    /** Like {@link #url()}, with another name of this machine. */
+    public String url(String host) {
+        return settings.scheme() + new NodeAddress(host, server.getAddress().getPort());
     }
 
     @Override

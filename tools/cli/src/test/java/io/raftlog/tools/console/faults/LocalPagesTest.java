@@ -1,9 +1,11 @@
 package io.raftlog.tools.console.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.tools.cli.output.ErrorReport;
 import io.raftlog.tools.cli.output.Json;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.console.Console;
@@ -45,6 +47,7 @@ class LocalPagesTest {
                         new NodeAddress("127.0.0.1", 0),
                         Access.CHANGE,
                         Set.of(),
+                        List.of(),
                         null,
                         () -> false,
                         cluster::clientConfig),
@@ -71,6 +74,17 @@ class LocalPagesTest {
         assertThat(text("/faults"))
                 .contains("No node responds", "3 nodes are down", "raftlog local start --data 'my cluster'")
                 .doesNotContain("0 lost");
+    }
+
+    @Test
+    void theLoginOfASecuredClusterWithoutANodeNamesTheCommandThatStartsIt() {
+        var secured = LocalCluster.create(folder.resolve("secured"), LocalCluster.Layout.DEFAULT.withSecure(true));
+
+        assertThatThrownBy(() -> LocalAdmin.requireNodeForLogin(secured, List.of("--data", "my cluster")))
+                .isInstanceOfSatisfying(
+                        RuntimeException.class,
+                        thrown -> assertThat(ErrorReport.of(thrown).advice())
+                                .containsExactly("start them:  raftlog local start --data 'my cluster'"));
     }
 
     @Test
