@@ -142,7 +142,7 @@ public record FaultsView(
         return chart(run, "longest pause of a partition, ms", AckTimeline.Bucket::pauseMs);
     }
 
-    /** The window grows with the run, so that the first seconds are not a speck. */
+    /** The window grows with the run, so that the first seconds are readable. */
     private static Chart chart(WriterRun.Status run, String unit, ToDoubleFunction<AckTimeline.Bucket> value) {
         List<AckTimeline.Bucket> buckets = run.timeline().buckets();
         Duration span = Duration.ofMillis((long) buckets.size() * AckTimeline.BUCKET_MS);

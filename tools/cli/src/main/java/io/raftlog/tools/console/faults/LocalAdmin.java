@@ -10,7 +10,7 @@ import io.raftlog.tools.console.web.Route;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Guards what no node can check: signals to processes, and files on this machine. */
+/** Authorizes the actions that pass through no node: signals to processes, and reading files on this machine. */
 public final class LocalAdmin {
     private LocalAdmin() {}
 
@@ -29,7 +29,7 @@ public final class LocalAdmin {
 
     /**
      * Throws {@link CommandFailure} with the command that starts a secured cluster, if all its nodes are stopped. The console
-     * cannot offer a button for that, because it has no way to tell who asks.
+     * cannot offer a button for that, because it cannot authenticate the user.
      */
     public static void requireNodeForLogin(LocalCluster cluster, List<String> dataOption) {
         if (cluster.keys().isPresent() && !cluster.isRunning()) {

@@ -24,7 +24,7 @@ import java.util.Optional;
 
 /**
  * The routes that show the reports of {@code raftlog verify}. A name in a link is only compared with the names in the
- * directory and never becomes part of a path, so no link leads to another file.
+ * directory and never becomes part of a path, which rules out path traversal.
  *
  * <p>Immutable.
  */
@@ -96,7 +96,7 @@ public final class VerifyPages {
     private Response timeline(Request request) throws IOException {
         ReportFolder folder = find(request);
         try {
-            // An image runs no script. The two headers cover a visitor who opens the link by itself.
+            // An SVG runs no script inside <img>. The two headers protect a user who opens its URL directly.
             return new Response.Content(200, "image/svg+xml", folder.read(ReportFolder.TIMELINE))
                     .with("Content-Disposition", "attachment")
                     .with("Content-Security-Policy", "sandbox; default-src 'none'; style-src 'unsafe-inline'");

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  *
  * <p>Immutable.
  *
- * @param window the age at the left edge. It grows with the cluster's uptime, so that the first minutes are not a speck
+ * @param window the age at the left edge. It grows with the cluster's uptime, so that the first minutes are readable
  * @param waves those in the window, in the order of drawing: failovers are on top
  */
 public record ElectionTimeline(RaftPicture picture, Duration window, List<Node> lanes, List<ElectionWave> waves) {
@@ -95,7 +95,7 @@ public record ElectionTimeline(RaftPicture picture, Duration window, List<Node> 
         return Math.round(10_000 * Math.max(0, 1 - share)) / 100.0;
     }
 
-    /** Where the node's process started. It remembers no earlier election. */
+    /** Where the node's process started. Its election history begins there. */
     public double start(Node node) {
         return startAge(node).map(this::x).orElse(0.0);
     }
@@ -106,7 +106,7 @@ public record ElectionTimeline(RaftPicture picture, Duration window, List<Node> 
                 .map(status -> status.uptime().plus(node.reading().age()));
     }
 
-    /** Where the node gave its last sign of life. */
+    /** Where the node's lane ends: now, or at its last heartbeat or response if it is silent. */
     public double end(Node node) {
         if (!node.silent()) {
             return 100;

@@ -18,7 +18,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Elections with the same cause, in quick succession. Those of a failover also have the same former leader. The death of a node is one event for a reader,
+ * Elections with the same cause, in quick succession. Those of a failover also have the same former leader. The failure of a node is
+ * shown as one event,
  * although each of its groups holds an election of its own.
  *
  * <p>Immutable.

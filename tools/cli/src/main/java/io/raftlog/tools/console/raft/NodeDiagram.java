@@ -39,7 +39,7 @@ public record NodeDiagram(List<Place> places, double scale) {
         }
     }
 
-    /** What passes between two nodes. */
+    /** The state of the heartbeats between two nodes. */
     public enum Contact {
         HEARD,
         /** The node at the start of the line suspects the one at its end. */
@@ -123,7 +123,7 @@ public record NodeDiagram(List<Place> places, double scale) {
         return "M" + (from.x() + dx) + " " + (from.y() + dy) + "L" + (to.x() - dx) + " " + (to.y() - dy);
     }
 
-    /** A path through the nodes of each rack. Drawn with a wide pen, it encloses them. */
+    /** A path through the nodes of each rack. Drawn with a wide stroke, it encloses them. */
     public List<String> racks() {
         return places.stream()
                 .filter(place -> isCircle() && !place.node().rack().isEmpty())

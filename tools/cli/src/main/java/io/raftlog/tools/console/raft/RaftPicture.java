@@ -43,7 +43,7 @@ public record RaftPicture(Instant time, List<Node> nodes, List<RaftGroup> groups
      * A node and its share of the groups.
      *
      * @param replicas the number of groups that have a replica on the node
-     * @param silence the time since the last sign of life of a silent node; empty if it responds, or if none is known
+     * @param silence the time since a silent node's last heartbeat or response; empty if it responds, or if neither is known
      */
     public record Node(ClusterSnapshot.Reading reading, int leads, int replicas, Optional<Duration> silence) {
         public int id() {
@@ -105,7 +105,7 @@ public record RaftPicture(Instant time, List<Node> nodes, List<RaftGroup> groups
                 ElectionWave.of(RaftGroups.elections(statuses)));
     }
 
-    /** The console asks only while somebody looks, so the peers of a suspected node may know of a later sign of life. */
+    /** The console polls only while a page is open, so a peer may have a later heartbeat than the node's last response. */
     private static Optional<Duration> silence(ClusterSnapshot.Reading silent, ClusterSnapshot cluster) {
         Stream<Duration> heartbeats = cluster.nodes().stream()
                 .flatMap(node -> node.node().status().stream())

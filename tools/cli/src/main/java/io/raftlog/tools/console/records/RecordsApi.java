@@ -85,7 +85,7 @@ final class RecordsApi {
                 : RecordPrinter.Envelope.of(((Hit.Match) hit).record());
     }
 
-    /** Answers one line for each record. The status is that of the first failure, so that no caller overlooks it. */
+    /** Responds with one line for each record. The status is that of the first failure, so that no caller overlooks it. */
     static Response write(Request request) throws Exception {
         requireOnly(request, List.of("keep-partitions"));
         boolean keepPartitions = switch (request.param("keep-partitions")) {

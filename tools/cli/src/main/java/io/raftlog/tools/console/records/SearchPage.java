@@ -78,7 +78,7 @@ public record SearchPage(
         return new Response.Fragment(form.isLive() ? "records/tail.jte" : "records/rows.jte", rows);
     }
 
-    /** The server keeps nothing, so the counts of a search travel in its link, beside the cursor. */
+    /** The server is stateless, so the counts of a search are in its link, beside the cursor. */
     private static Rows rows(Request request, Topic topic, SearchForm form, TopicSearch.Query query) {
         TopicSearch search = new TopicSearch(request.client(), topic);
         String cursor = request.param("cursor");

@@ -20,7 +20,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The last answers of a cluster's nodes.
+ * The last responses of a cluster's nodes.
  *
  * <p>Immutable.
  *
@@ -42,8 +42,8 @@ public record ClusterSnapshot(
      * What is known of one node.
      *
      * @param node has a status only if the node responds
-     * @param last the node's last answer, even if it is silent now
-     * @param age the age of that answer
+     * @param last the node's last response, even if it is silent now
+     * @param age the age of that response
      */
     public record Reading(ClusterDescription.Node node, Optional<NodeStatus> last, Duration age) {
         public int nodeId() {

@@ -28,8 +28,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Follows a cluster for one user. It asks each node by itself, because {@code describeCluster} waits for the slowest
- * node just when there is something to see. It has no thread, and asks only while somebody takes snapshots.
+ * Polls a cluster for one user. It calls each node separately, because {@code describeCluster} waits for the slowest node,
+ * and so blocks during a failure. It has no thread: taking a snapshot starts the calls that are due.
  *
  * <p>Thread-safe.
  */
@@ -51,7 +51,7 @@ public final class ClusterWatch {
     /** A node is silent once a call to it has taken this long. */
     private static final Duration MAX_WAIT = Duration.ofMillis(1_500);
 
-    /** A snapshot waits only this long for a call if it has a recent answer. */
+    /** A snapshot waits only this long for a call if it has a recent response. */
     private static final Duration SHORT_WAIT = Duration.ofMillis(150);
 
     private static final Duration RECENT = Duration.ofSeconds(4);
@@ -77,7 +77,7 @@ public final class ClusterWatch {
     }
 
     /**
-     * Returns the nodes' answers. Once the members are known, it waits for at most 1.5 s, and never for a silent node.
+     * Returns the nodes' responses. Once the members are known, it waits for at most 1.5 s, and never for a silent node.
      *
      * @throws CompletionException if the members have never been known, or the login has ended; the cause says why
      */
@@ -91,20 +91,20 @@ public final class ClusterWatch {
                 .orElseThrow(() -> new CompletionException(members.last().failure()));
         List<Poll<?>> polls = refresh(cluster);
         for (Poll<?> poll : polls) {
-            Poll.Answer<?> last = poll.last();
+            Poll.State<?> last = poll.last();
             boolean recent = last.value().isPresent() && last.age().compareTo(RECENT) < 0;
             if (!last.waiting().isZero()) {
                 await(poll.refresh(), (recent || last.failure() != null ? SHORT_WAIT : MAX_WAIT).minus(last.waiting()));
             }
         }
-        Poll.Answer<?> listing = topics.last();
+        Poll.State<?> listing = topics.last();
         if (listing.failedWith(ErrorCode.UNAUTHENTICATED) || listing.failedWith(ErrorCode.AUTHENTICATION_FAILED)) {
             throw new CompletionException(listing.failure());
         }
         return read(cluster);
     }
 
-    /** Like {@link #snapshot}, but never waits. Empty unless the answers are recent. */
+    /** Like {@link #snapshot}, but never waits. Empty unless the responses are recent. */
     public Optional<ClusterSnapshot> snapshotNow() {
         return members.last().value().flatMap(cluster -> {
             boolean recent = cluster.nodes().stream()
@@ -144,12 +144,12 @@ public final class ClusterWatch {
     }
 
     private CompletableFuture<?> refreshLags() {
-        Poll.Answer<List<GroupLagListing>> last = groupLags.last();
+        Poll.State<List<GroupLagListing>> last = groupLags.last();
         return last.age().compareTo(lagPause(last)) < 0 ? CompletableFuture.completedFuture(null) : groupLags.refresh();
     }
 
     private GroupLags cachedLags() {
-        Poll.Answer<List<GroupLagListing>> last = groupLags.last();
+        Poll.State<List<GroupLagListing>> last = groupLags.last();
         Duration maxAge = lagPause(last).plus(MAX_LAG_DELAY);
         return new GroupLags(
                 last.value().filter(groups -> last.age().compareTo(maxAge) < 0),
@@ -157,7 +157,7 @@ public final class ClusterWatch {
                 Optional.ofNullable(last.failure()).map(ErrorReport::of));
     }
 
-    private static Duration lagPause(Poll.Answer<List<GroupLagListing>> last) {
+    private static Duration lagPause(Poll.State<List<GroupLagListing>> last) {
         return LAG_PAUSE_PER_GROUP.multipliedBy(last.value().map(List::size).orElse(0));
     }
 
@@ -193,7 +193,7 @@ public final class ClusterWatch {
     private ClusterSnapshot read(ClusterDescription cluster) {
         List<ClusterSnapshot.Reading> nodes =
                 cluster.nodes().stream().map(this::reading).toList();
-        List<ReplicaStatus> answers = nodes.stream()
+        List<ReplicaStatus> responses = nodes.stream()
                 .flatMap(node -> node.node().status().stream())
                 .flatMap(status -> status.replicas().stream())
                 .toList();
@@ -203,12 +203,12 @@ public final class ClusterWatch {
                 nodes,
                 topics.last().value().orElse(List.of()),
                 placement.last().value(),
-                rates.updateAndGet(before -> before.after(clock.instant(), answers)),
+                rates.updateAndGet(before -> before.after(clock.instant(), responses)),
                 statuses.values().stream().anyMatch(poll -> poll.last().failedWith(ErrorCode.NOT_AUTHORIZED)));
     }
 
     private ClusterSnapshot.Reading reading(ClusterDescription.Node member) {
-        Poll.Answer<NodeStatus> last = status(member.address()).last();
+        Poll.State<NodeStatus> last = status(member.address()).last();
         Optional<NodeStatus> status = isSilent(last) ? Optional.empty() : last.value();
         String reason = last.failure() instanceof RaftlogException refused
                 ? refused.reason()
@@ -226,7 +226,7 @@ public final class ClusterWatch {
                 last.age());
     }
 
-    private static boolean isSilent(Poll.Answer<?> last) {
+    private static boolean isSilent(Poll.State<?> last) {
         return last.failure() != null || last.waiting().compareTo(MAX_WAIT) >= 0;
     }
 }

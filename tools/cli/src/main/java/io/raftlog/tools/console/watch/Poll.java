@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Poll<T> {
     /**
-     * @param value the last successful answer
-     * @param age the age of that answer
+     * @param value the last successful response
+     * @param age the age of that response
      * @param failure why the last call has failed; null if it has not
      * @param waiting how long the call in flight has taken so far; zero if there is none
      */
-    record Answer<T>(
+    record State<T>(
             Optional<T> value, Duration age, @Nullable Throwable failure, Duration waiting) {
         boolean failedWith(ErrorCode code) {
             return failure instanceof RaftlogException refused && refused.code() == code;
@@ -39,7 +39,7 @@ final class Poll<T> {
 
     private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(null);
     private Instant started = Instant.EPOCH;
-    private Instant answered = Instant.EPOCH;
+    private Instant received = Instant.EPOCH;
     private @Nullable T value;
     private @Nullable Throwable failure;
 
@@ -68,19 +68,19 @@ final class Poll<T> {
         return result;
     }
 
-    private synchronized void record(@Nullable T answer, @Nullable Throwable thrown) {
+    private synchronized void record(@Nullable T response, @Nullable Throwable thrown) {
         failure = thrown == null ? null : Futures.cause(thrown);
         if (thrown == null) {
-            value = answer;
-            answered = clock.instant();
+            value = response;
+            received = clock.instant();
         }
     }
 
-    synchronized Answer<T> last() {
+    synchronized State<T> last() {
         Instant now = clock.instant();
-        return new Answer<>(
+        return new State<>(
                 Optional.ofNullable(value),
-                value == null ? Duration.ZERO : Duration.between(answered, now),
+                value == null ? Duration.ZERO : Duration.between(received, now),
                 failure,
                 inFlight.isDone() ? Duration.ZERO : Duration.between(started, now));
     }

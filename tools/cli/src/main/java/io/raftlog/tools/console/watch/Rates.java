@@ -39,7 +39,7 @@ public final class Rates {
         this.history = history;
     }
 
-    /** Returns the rates after these answers. A partition counts from its second sample on. */
+    /** Returns the rates after these responses. A partition counts from its second sample on. */
     Rates after(Instant now, List<ReplicaStatus> replicas) {
         Duration interval = Duration.between(time, now);
         if (interval.abs().compareTo(MIN_INTERVAL) < 0) {
@@ -81,7 +81,7 @@ public final class Rates {
         return byTopic.getOrDefault(topic, 0.0);
     }
 
-    /** The rate of all topics, oldest first. It has gaps where nobody has looked. */
+    /** The rate of all topics, oldest first. It has gaps where no page has polled. */
     public List<Sample> history() {
         return history;
     }

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The recent values that pages have seen, for their charts. Only the series that were used last are kept.
+ * The time series of the charts, sampled when their pages poll. The least recently used series is evicted.
  *
  * <p>Thread-safe.
  */

@@ -1,5 +1,5 @@
 /**
- * Polls the nodes for the console, each by itself, and derives rates from their answers.
+ * Polls the nodes for the console, each separately, and derives rates from their responses.
  */
 @NullMarked
 package io.raftlog.tools.console.watch;

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 public record Chart(String unit, List<Point> points, List<Mark> marks, Instant now, Duration window, String nowLabel) {
     private static final int TICKS = 4;
 
-    /** The line is interrupted where nobody has looked for this long. */
+    /** The line is interrupted between samples that are this far apart. */
     private static final Duration MAX_GAP = Duration.ofSeconds(10);
 
     public record Point(Instant time, double value) {}
@@ -47,7 +47,7 @@ public record Chart(String unit, List<Point> points, List<Mark> marks, Instant n
         this(unit, points, marks, now, window, "now");
     }
 
-    /** Returns a chart whose window grows with its points, so that the first seconds are not a speck. */
+    /** Returns a chart whose window grows with its points, so that the first seconds are readable. */
     public static Chart growing(String unit, List<Point> points, List<Mark> marks, Instant now) {
         Duration span = points.isEmpty()
                 ? Duration.ZERO
@@ -60,7 +60,7 @@ public record Chart(String unit, List<Point> points, List<Mark> marks, Instant n
         return new Chart(unit, points, marks, now, window);
     }
 
-    /** Adds the current value to those that the user has seen on the request's page, and returns their chart. */
+    /** Adds a sample to the time series of the request's page, and returns the chart of that series. */
     public static Chart ofPage(Request request, String unit, double value, List<Mark> marks) {
         Instant now = Instant.now();
         List<Point> points = request.watch().series().add(request.rawPath(), new Series.Sample(now, value)).stream()

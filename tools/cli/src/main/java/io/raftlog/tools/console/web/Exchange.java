@@ -279,7 +279,8 @@ public final class Exchange {
             if (session != null) {
                 site.sessions().end(session);
             }
-            // There is no challenge, because a browser would then keep the password and send it for other sites.
+            // There is no WWW-Authenticate header, because a browser would then cache the password, and send it with
+            // cross-site requests.
             return isApi ? error(401, error) : loginPage(isGet ? url : "/", "", error);
         }
         return error(status(error), error);

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a {@link Route} answers.
+ * The result of a {@link Route}.
  *
  * <p>Immutable.
  */

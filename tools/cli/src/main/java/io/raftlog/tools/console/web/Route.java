@@ -14,7 +14,7 @@ import java.util.Optional;
  *     authentication, and report errors as JSON
  */
 public record Route(String method, String pattern, Access access, Handler handler) {
-    /** Answers a request. It is called on many threads, and may block. What it throws becomes an error page. */
+    /** Handles a request. It is called on many threads, and may block. What it throws becomes an error page. */
     public interface Handler {
         Response handle(Request request) throws Exception;
     }

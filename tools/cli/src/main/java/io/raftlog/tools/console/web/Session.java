@@ -4,7 +4,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.tools.console.watch.ClusterWatch;
 
 /**
- * A user's connection to the cluster. Users share no answers.
+ * A user's connection to the cluster. Users share no responses.
  *
  * <p>Thread-safe.
  *

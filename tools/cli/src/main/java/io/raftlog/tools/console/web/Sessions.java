@@ -81,7 +81,10 @@ final class Sessions implements AutoCloseable {
         return find(COOKIE + token);
     }
 
-    /** The session of Basic authentication, which requests with the same password reuse within a minute. So a password that has been replaced stops working. */
+    /**
+     * The session of Basic authentication. Requests with the same password reuse it for a minute at most, so that a replaced
+     * password stops working.
+     */
     Session withPassword(String user, String password) {
         Credentials.Password login = password(user, password);
         try {

@@ -44,7 +44,7 @@ public final class WebServer implements AutoCloseable {
 
     /**
      * @param listen the port may be 0
-     * @param hosts the host names to answer to, besides {@code localhost} and IP addresses
+     * @param hosts the accepted values of the Host header, besides {@code localhost} and IP addresses
      * @param peers other consoles of the cluster, with the same scheme. This one may be among them
      * @param tls null for plain HTTP
      * @param needsLogin asked for each request, because a running cluster can be secured
