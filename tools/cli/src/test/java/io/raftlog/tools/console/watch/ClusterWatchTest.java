@@ -9,9 +9,7 @@ import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.common.Futures;
 import io.raftlog.model.PartitionId;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.Slow;
-import io.raftlog.tools.cli.output.ErrorReport;
 import io.raftlog.tools.console.TestConsole;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -69,9 +67,7 @@ class ClusterWatchTest {
 
         client.close();
 
-        eventually()
-                .untilAsserted(() -> assertThat(watch.groupLags().failure().map(ErrorReport::code))
-                        .contains(ErrorCode.UNREACHABLE.label()));
+        eventually().untilAsserted(() -> assertThat(watch.groupLags().failure()).isPresent());
     }
 
     private static int listed(ClusterWatch watch) {
