@@ -217,11 +217,14 @@ class GroupViewsTest {
                         "orders  0          201442  196300  -5142",
                         "orders  4          -       20      +15",
                         "apply:  raftlog group reset-offsets billing --to @-1h --apply");
+        String topicId = "\"topicId\":\"" + new UUID(1, 0) + "\",";
         assertThat(Json.line(reset))
                 .isEqualTo(
                         "{\"groupId\":\"billing\",\"applied\":false,\"moves\":[{\"topic\":\"orders\",\"partition\":0,"
+                                + topicId
                                 + "\"now\":201442,\"then\":196300,\"first\":0,\"end\":201442,\"problem\":\"\"},"
-                                + "{\"topic\":\"orders\",\"partition\":4,\"now\":null,\"then\":20,\"first\":5,\"end\":100,"
+                                + "{\"topic\":\"orders\",\"partition\":4," + topicId
+                                + "\"now\":null,\"then\":20,\"first\":5,\"end\":100,"
                                 + "\"problem\":\"\"}],\"undoneResetAt\":null}");
     }
 

@@ -13,8 +13,8 @@ class NodeConsoleTest {
     @Test
     void aWildcardAddressIsShownAsTheAdvertisedHost() throws Exception {
         assertThat(NodeConsole.host(config(Map.of()))).isEqualTo("rl1");
-        assertThat(NodeConsole.host(config(Map.of("advertised", "127.0.0.1:9401"))))
-                .isEqualTo("127.0.0.1");
+        assertThat(NodeConsole.host(config(Map.of("advertised", "public:9401"))))
+                .isEqualTo("public");
         assertThat(NodeConsole.host(config(Map.of("console.listen", "192.0.2.1:9400"))))
                 .isEqualTo("192.0.2.1");
     }
