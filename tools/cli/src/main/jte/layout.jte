@@ -13,7 +13,7 @@
   <script src="/assets/htmx.js"></script>
   <script src="/assets/console.js"></script>
 </head>
-<body hx-ext="morph">
+<body hx-ext="morph" data-logged-in="${!layout.user().isEmpty()}">
   <a class="skip" href="#main">Skip to the content</a>
   <aside class="sidebar">
     <a class="brand" href="/"><img src="/assets/logo.svg" alt="" width="26" height="26">raftlog</a>

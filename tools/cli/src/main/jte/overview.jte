@@ -63,7 +63,7 @@
     <section class="card">
       <h2>Busiest topics <a href="/topics">All topics</a></h2>
       @if(cluster.topics().isEmpty())
-        <div class="empty"><p>There is no topic yet.</p>@template.parts.command("raftlog topic create orders")</div>
+        <div class="empty"><p>There is no topic yet.</p>@template.parts.hidden()@template.parts.command("raftlog topic create orders")</div>
       @else
         <div class="scroll"><table>
           <thead><tr><th>Topic</th><th class="num">Records/s</th><th class="num">Size</th></tr></thead>

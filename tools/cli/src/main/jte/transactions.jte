@@ -7,6 +7,7 @@
   @if(view.paging().total() == 0)
     <div class="card empty">
       <p><strong>No transaction is open.</strong></p>
+      @template.parts.hidden()
       <p>An open transaction appears here, because readers of its partitions wait until it ends.</p>
     </div>
   @else
@@ -17,7 +18,7 @@
     </dl>
     <section class="card">
       <div class="scroll"><table>
-        <thead><tr><th>Transactional id</th><th>State</th><th class="num">Age</th><th class="num">Times out in</th><th class="gap">Readers wait in</th><th>Owner</th><th><span class="sr-only">Abort</span></th></tr></thead>
+        <thead><tr><th>Transactional id</th><th>State</th><th class="num">Age</th><th class="num wide-only">Times out in</th><th class="gap">Readers wait in</th><th>Owner</th><th><span class="sr-only">Abort</span></th></tr></thead>
         <tbody>
           @for(TransactionListing each : view.paging().rows())
             !{boolean open = each.state() == TransactionListing.State.OPEN;}
@@ -25,7 +26,7 @@
               <td class="name">${Cells.id(each.id())}</td>
               <td><span class="badge ${open ? "info" : ""}">${Cells.label(each.state())}</span></td>
               <td class="num">${Units.duration(each.age())}</td>
-              <td class="num">${Cells.duration(TransactionList.abortedIn(each))}</td>
+              <td class="num wide-only">${Cells.duration(TransactionList.abortedIn(each))}</td>
               <td class="name gap">@template.parts.partitions(each.partitions())</td>
               <td class="name">
                 @if(each.member().isPresent())
@@ -34,7 +35,7 @@
                   producer ${each.producerId()}, epoch ${each.producerEpoch()}
                 @endif
               </td>
-              <td class="num">
+              <td class="num action">
                 @if(open && view.mayChange())
                   <form method="post" action="${Links.to("transactions", each.id(), "abort")}"><button class="small danger">Plan the abort</button></form>
                 @endif

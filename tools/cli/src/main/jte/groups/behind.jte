@@ -10,7 +10,7 @@
   @if(groups.isEmpty())
     @template.groups.waiting(lags)
   @elseif(groups.get().isEmpty())
-    <div class="empty"><p>There is no consumer group yet.</p>@template.parts.command("raftlog consume orders -g billing")</div>
+    <div class="empty"><p>There is no consumer group yet.</p>@template.parts.hidden()@template.parts.command("raftlog consume orders -g billing")</div>
   @elseif(rows.isEmpty())
     <div class="empty"><p>Every group has caught up.</p></div>
   @else

@@ -21,6 +21,7 @@
         <p>No group matches. <a href="/groups">Show all groups</a></p>
       @else
         <p>There is no consumer group yet. A group appears when its first consumer starts.</p>
+        @template.parts.hidden()
         @template.parts.command("raftlog consume orders -g billing")
       @endif
     </div>

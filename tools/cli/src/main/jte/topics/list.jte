@@ -27,6 +27,7 @@
     <div class="empty">
       @if(view.filter().isEmpty())
         <p>There is no topic yet.</p>
+        @template.parts.hidden()
         @template.parts.command("raftlog topic create orders")
       @else
         <p>No topic matches. <a href="/topics">Show all topics</a></p>

@@ -19,7 +19,7 @@
             <td>${rule.operation()}</td>
             <td class="name">${rule.resource()}</td>
             <td>${rule.from()}</td>
-            <td class="num">
+            <td class="num action">
               @if(view.mayChange())
                 <form method="post" action="${Links.to("users", rule.user(), "acls", "remove")}">
                   <input type="hidden" name="permission" value="${rule.permission()}">
