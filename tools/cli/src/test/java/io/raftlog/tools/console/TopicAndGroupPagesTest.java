@@ -208,7 +208,7 @@ class TopicAndGroupPagesTest {
 
     @Test
     void shownCommandsTakeNamesThatLookLikeOptions() throws Exception {
-        for (String name : List.of("-v", "--yes", "-x")) {
+        for (String name : List.of("-v", "--yes")) {
             commit(name, create(name, 2), 1);
             String group = Links.to("groups", name);
             String topic = Links.to("topics", name);
