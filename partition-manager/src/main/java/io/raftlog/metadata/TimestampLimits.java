@@ -2,6 +2,7 @@ package io.raftlog.metadata;
 
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -39,7 +40,7 @@ public record TimestampLimits(long beforeMaxMs, long afterMaxMs) {
                 "a record for topic \"" + topic + "\" has the timestamp " + timestamp + " ("
                         + Instant.ofEpochMilli(timestamp) + "), more than " + limitMs + " ms " + side
                         + " the cluster's time, " + Instant.ofEpochMilli(nowMs),
-                "use milliseconds since 1970, and check the clock of the producer's machine; if the timestamp is right:"
-                        + " raftlog topic alter " + topic + " --set " + key + "=MS");
+                "use milliseconds since 1970, and check the clock of the producer's machine; if the timestamp is right: "
+                        + ShellCommand.of("topic alter", topic).with("--set", key + "=MS"));
     }
 }

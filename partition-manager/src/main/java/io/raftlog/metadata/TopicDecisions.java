@@ -8,6 +8,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -151,8 +152,10 @@ final class TopicDecisions {
                     "with " + partitions + " partitions instead of " + current + " most keys of \"" + topic.name()
                             + "\" go to another partition: records of one key, written before and after, are no"
                             + " longer read in order",
-                    "if no application depends on it: raftlog topic alter " + topic.name() + " --partitions "
-                            + partitions + " --accept-key-order-break"));
+                    "if no application depends on it: "
+                            + ShellCommand.of("topic alter", topic.name())
+                                    .with("--partitions", partitions)
+                                    .with("--accept-key-order-break")));
         }
         return partitions == current
                 ? Optional.empty()

@@ -3,6 +3,7 @@ package io.raftlog.metadata;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +40,7 @@ public final class TopicRules {
             return Optional.of(new Refusal(
                     ErrorCode.TOPIC_EXISTS,
                     "topic \"" + name + "\" exists already",
-                    "see it: raftlog topic describe " + name));
+                    "see it: " + ShellCommand.of("topic describe", name)));
         }
         return Names.check("topic name", name);
     }
@@ -117,7 +118,7 @@ public final class TopicRules {
     public static Refusal unknownTopic(String name, Collection<String> known) {
         List<String> close = DidYouMean.closest(name, known);
         String suggestion = close.isEmpty() ? "" : "did you mean " + String.join(" or ", close) + "? ";
-        String create = Names.isName(name) ? "create it: raftlog topic create " + name : "";
+        String create = Names.isName(name) ? "create it: " + ShellCommand.of("topic create", name) : "";
         return new Refusal(
                 ErrorCode.UNKNOWN_TOPIC,
                 "topic \"" + Names.printable(name) + "\" does not exist",
@@ -132,7 +133,7 @@ public final class TopicRules {
                         ErrorCode.UNKNOWN_PARTITION,
                         "topic \"" + topic.name() + "\" has partitions 0 to "
                                 + (topic.partitions().size() - 1) + ", not " + partition,
-                        "see the partitions: raftlog topic describe " + topic.name()));
+                        "see the partitions: " + ShellCommand.of("topic describe", topic.name())));
     }
 
     public static Refusal unknownTopicId(UUID id) {

@@ -8,6 +8,7 @@ import io.raftlog.metadata.TopicRules;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LogMaintainer;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.protocol.v1.GetCompactionRequest;
 import io.raftlog.protocol.v1.GetCompactionResponse;
 import io.raftlog.protocol.v1.ReplicaCompaction;
@@ -50,7 +51,8 @@ public final class CompactionHandler {
             throw new RequestException(
                     ErrorCode.INVALID_REQUEST,
                     "topic \"" + topic.name() + "\" is not compacted",
-                    "enable compaction: raftlog topic alter " + topic.name() + " -c cleanup.policy=compact");
+                    "enable compaction: "
+                            + ShellCommand.of("topic alter", topic.name()).with("-c", "cleanup.policy=compact"));
         }
         var response = GetCompactionResponse.newBuilder();
         for (int partition = 0; partition < topic.partitions().size(); partition++) {

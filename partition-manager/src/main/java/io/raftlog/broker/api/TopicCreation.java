@@ -10,6 +10,7 @@ import io.raftlog.metadata.TopicRules;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.CreateTopicRequest;
 import io.raftlog.protocol.v1.CreateTopicResponse;
@@ -170,7 +171,8 @@ public final class TopicCreation {
                                 ErrorCode.TIMED_OUT,
                                 "the new partitions of topic " + name + " exist, but " + leaderless
                                         + " of them have no leader yet",
-                                "do not create them again; see their leaders: raftlog topic describe " + name);
+                                "do not create them again; see their leaders: "
+                                        + ShellCommand.of("topic describe", name));
                     }
                 });
     }

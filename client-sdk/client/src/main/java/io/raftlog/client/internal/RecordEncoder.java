@@ -9,6 +9,7 @@ import io.raftlog.client.routing.CachedTopic;
 import io.raftlog.client.routing.CallFailedException;
 import io.raftlog.client.routing.Failure;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.record.KeyPartitioner;
 import io.raftlog.record.RecordHeader;
 import java.nio.ByteBuffer;
@@ -68,7 +69,7 @@ record RecordEncoder<K, V>(
             throw new CallFailedException(Failure.of(
                     ErrorCode.UNKNOWN_PARTITION,
                     "partition " + chosen + " of \"" + topic.name() + "\" is not in 0.." + (count - 1),
-                    "raftlog topic describe " + topic.name()));
+                    ShellCommand.of("topic describe", topic.name()).toString()));
         }
         return chosen;
     }

@@ -3,6 +3,7 @@ package io.raftlog.client.routing;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.TopicInfo;
@@ -87,7 +88,7 @@ public final class ClusterMetadata {
                 throw new CallFailedException(Failure.of(
                         ErrorCode.UNKNOWN_PARTITION,
                         "partition " + partition + " is not in 0.." + (topic.partitionCount() - 1),
-                        "raftlog topic describe " + topic.name()));
+                        ShellCommand.of("topic describe", topic.name()).toString()));
             }
             return topic;
         });

@@ -3,6 +3,7 @@ package io.raftlog.tools.backup;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.Sequences;
@@ -64,7 +65,7 @@ final class PartitionRestore {
         if (next > source.end()) {
             throw CommandFailure.failed(
                     name + " ends at offset " + next + ", and at " + source.end() + " in the backup",
-                    "delete the topic, and restore it again:  raftlog topic delete " + name.topic());
+                    "delete the topic, and restore it again:  " + ShellCommand.of("topic delete", name.topic()));
         }
         for (RecordFile file : source.files()) {
             if (file.end() > next) {
@@ -120,7 +121,8 @@ final class PartitionRestore {
         if (end != next) {
             throw CommandFailure.failed(
                     "another producer writes to " + name + ": its end is offset " + end + " instead of " + next,
-                    "stop the writers, delete the topic, and restore it again:  raftlog topic delete " + name.topic());
+                    "stop the writers, delete the topic, and restore it again:  "
+                            + ShellCommand.of("topic delete", name.topic()));
         }
         onWritten.accept(requestBytes);
         request.clear();

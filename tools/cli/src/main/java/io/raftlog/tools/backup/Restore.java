@@ -12,6 +12,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.GroupOffset;
 import io.raftlog.tools.backup.Manifest.Partition;
@@ -230,7 +231,7 @@ public final class Restore {
                 ErrorCode.TOPIC_EXISTS,
                 "topic " + name + " exists on the cluster " + client.clusterId(),
                 "restore to a new cluster, choose other topics with --topic, or another name with --rename",
-                "or delete this one first:  raftlog topic delete " + name,
+                "or delete this one first:  " + ShellCommand.of("topic delete", name),
                 "if a restore was interrupted, --continue completes it");
     }
 

@@ -4,6 +4,7 @@ import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.metadata.DidYouMean;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +49,8 @@ public final class Topics {
         if (!suggestions.isEmpty()) {
             advice.add("did you mean: " + String.join(", ", suggestions));
         }
-        advice.add((suggestions.isEmpty() ? "create it:  " : "or create it:  ") + "raftlog topic create " + name);
+        advice.add(
+                (suggestions.isEmpty() ? "create it:  " : "or create it:  ") + ShellCommand.of("topic create", name));
         return CommandFailure.of(
                 ErrorCode.UNKNOWN_TOPIC,
                 "topic \"" + name + "\" does not exist on the cluster at " + cluster + ".",

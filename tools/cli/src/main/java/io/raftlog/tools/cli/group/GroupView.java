@@ -7,6 +7,7 @@ import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupState;
 import io.raftlog.client.admin.InFlightRecord;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.output.Table;
 import java.time.Duration;
@@ -88,9 +89,13 @@ public record GroupView(
         String text() {
             return problem
                     + slowRecord
-                            .map(record -> ". See what it works on:  raftlog consume "
-                                    + record.partition().topic() + " -p "
-                                    + record.partition().partition() + " --from " + record.offset() + " -n 1")
+                            .map(record -> ". See what it works on:  "
+                                    + ShellCommand.of(
+                                                    "consume",
+                                                    record.partition().topic())
+                                            .with("-p", record.partition().partition())
+                                            .with("--from", record.offset())
+                                            .with("-n", 1))
                             .orElse("");
         }
     }

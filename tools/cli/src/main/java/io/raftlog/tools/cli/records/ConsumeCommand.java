@@ -162,8 +162,9 @@ public final class ConsumeCommand extends Subcommand {
             throw CommandFailure.of(
                     e.code(),
                     e.reason(),
-                    "start at the earliest offset:  raftlog consume " + topic + " --from start",
-                    "or at the end:  raftlog consume " + topic + " --from end");
+                    "start at the earliest offset:  "
+                            + ShellCommand.of("consume", topic).with("--from", "start"),
+                    "or at the end:  " + ShellCommand.of("consume", topic).with("--from", "end"));
         }
         return ExitCode.OK;
     }

@@ -7,6 +7,7 @@ import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.TopicDescription;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ShellCommand;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -59,7 +60,9 @@ record FutureRecord(int partition, long offset, String timestamp) {
         return List.of(
                 "future record  partition " + partition + ", offset " + offset + " is dated " + timestamp
                         + ": its segment is kept longer than retention.ms",
-                "               delete all up to it: raftlog topic trim " + topic + " --partition " + partition
-                        + " --before " + (offset + 1));
+                "               delete all up to it: "
+                        + ShellCommand.of("topic trim", topic)
+                                .with("--partition", partition)
+                                .with("--before", offset + 1));
     }
 }

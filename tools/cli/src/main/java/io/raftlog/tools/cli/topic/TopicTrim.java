@@ -4,6 +4,7 @@ import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Topics;
 import io.raftlog.tools.cli.format.LogPosition;
@@ -87,7 +88,9 @@ final class TopicTrim extends ChangingSubcommand {
     }
 
     private String applyWith() {
-        return "raftlog topic trim " + topic + " --before " + before
-                + (partition == null ? "" : " --partition " + partition) + " --apply";
+        ShellCommand trim = ShellCommand.of("topic trim", topic).with("--before", before);
+        return (partition == null ? trim : trim.with("--partition", partition))
+                .with("--apply")
+                .toString();
     }
 }
