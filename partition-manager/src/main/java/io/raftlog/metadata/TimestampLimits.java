@@ -41,6 +41,6 @@ public record TimestampLimits(long beforeMaxMs, long afterMaxMs) {
                         + Instant.ofEpochMilli(timestamp) + "), more than " + limitMs + " ms " + side
                         + " the cluster's time, " + Instant.ofEpochMilli(nowMs),
                 "use milliseconds since 1970, and check the clock of the producer's machine; if the timestamp is right: "
-                        + ShellCommand.of("topic alter", topic).with("--set", key + "=MS"));
+                        + ShellCommand.of("topic alter", topic).with("--set", key, "MS"));
     }
 }

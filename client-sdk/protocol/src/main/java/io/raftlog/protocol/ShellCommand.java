@@ -43,6 +43,12 @@ public final class ShellCommand {
                 subcommand, operands, options + " " + option + (attached ? "=" : " ") + Names.shellWord(text));
     }
 
+    /** Adds an option whose value is {@code KEY=VALUE}. The key must not begin with a hyphen. */
+    public ShellCommand with(String option, String key, String value) {
+        String setting = Names.shellWord(key) + "=" + Names.shellWord(value);
+        return new ShellCommand(subcommand, operands, options + " " + option + " " + setting);
+    }
+
     @Override
     public String toString() {
         String quoted =

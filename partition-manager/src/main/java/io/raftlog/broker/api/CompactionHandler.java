@@ -52,7 +52,7 @@ public final class CompactionHandler {
                     ErrorCode.INVALID_REQUEST,
                     "topic \"" + topic.name() + "\" is not compacted",
                     "enable compaction: "
-                            + ShellCommand.of("topic alter", topic.name()).with("-c", "cleanup.policy=compact"));
+                            + ShellCommand.of("topic alter", topic.name()).with("-c", "cleanup.policy", "compact"));
         }
         var response = GetCompactionResponse.newBuilder();
         for (int partition = 0; partition < topic.partitions().size(); partition++) {
