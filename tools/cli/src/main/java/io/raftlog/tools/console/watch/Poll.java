@@ -38,6 +38,8 @@ final class Poll<T> {
     private final InstantSource clock;
 
     private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(null);
+    private long lastStarted;
+    private long lastRecorded;
     private Instant started = Instant.EPOCH;
     private Instant received = Instant.EPOCH;
     private @Nullable T value;
@@ -60,15 +62,23 @@ final class Poll<T> {
         return inFlight;
     }
 
-    /** Starts a call now, even beside one in flight. Its result is cached before the future completes. */
+    /**
+     * Starts a call now, even beside one in flight. Its result is cached before the future completes, unless a later call
+     * has completed first.
+     */
     synchronized CompletableFuture<T> fetch() {
         started = clock.instant();
-        CompletableFuture<T> result = call.get().whenComplete(this::record);
+        long sequence = ++lastStarted;
+        CompletableFuture<T> result = call.get().whenComplete((response, thrown) -> record(sequence, response, thrown));
         inFlight = result.handle((response, thrown) -> null);
         return result;
     }
 
-    private synchronized void record(@Nullable T response, @Nullable Throwable thrown) {
+    private synchronized void record(long sequence, @Nullable T response, @Nullable Throwable thrown) {
+        if (sequence < lastRecorded) {
+            return;
+        }
+        lastRecorded = sequence;
         failure = thrown == null ? null : Futures.cause(thrown);
         if (thrown == null) {
             value = response;
