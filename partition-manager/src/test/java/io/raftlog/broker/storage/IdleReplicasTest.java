@@ -1,0 +1,152 @@
+package io.raftlog.broker.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftlog.broker.MemoryMetadata;
+import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.AppendResult;
+import io.raftlog.partition.PartitionReplica;
+import io.raftlog.partition.seed.SeedUnavailableException;
+import io.raftlog.raft.GroupActivity;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.host.RaftHost;
+import io.raftlog.record.CompressionCodec;
+import io.raftlog.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests, with a real replica, that the tasks that skip idle replicas miss no work. */
+class IdleReplicasTest {
+    private static final long FULL_PASS_NANOS = GroupActivity.FULL_PASS_INTERVAL.toNanos();
+
+    private final MemoryMetadata metadata = new MemoryMetadata(1);
+    private final PartitionId id = metadata.create("orders", 1, 1).partitionId(0);
+    private final ExecutorService executor = Executors.newSingleThreadExecutor();
+    private final ReplicaStateLimits limits = new ReplicaStateLimits(1_000, Duration.ofDays(1), 1L << 30);
+    private final Set<PartitionId> busy = new HashSet<>();
+
+    private DataDirectory directory;
+    private OpenReplicas replicas;
+    private RaftHost host;
+    private PartitionReplica replica;
+
+    @BeforeEach
+    void openReplica(@TempDir Path folder) throws Exception {
+        directory = DataDirectory.open(NodeConfig.of(Map.of(
+                "cluster.id", "test",
+                "node.id", "1",
+                "data.dir", folder.toString(),
+                "cluster.nodes", "1@127.0.0.1:9501")));
+        replicas = new OpenReplicas(
+                directory,
+                new PartitionReplica.Settings(1 << 20, 1024, 1_000),
+                executor,
+                new PartitionReplica.Seeds(
+                        (node, group, index) -> {
+                            throw new SeedUnavailableException("there is no other node");
+                        },
+                        () -> 0,
+                        executor),
+                PartitionReplica.Observer.NONE);
+        var config = new RaftHost.Config(
+                1, directory.raft(), new NodeAddress("127.0.0.1", 0), Duration.ofMillis(100), (reason, cause) -> {
+                    throw new AssertionError(reason, cause);
+                });
+        host = RaftHost.start(config, group -> replicas.open(id));
+        int port = host.raftServer().getServerRpc().getInetSocketAddress().getPort();
+        host.addGroup(id.asUuid(), List.of(new RaftMember(1, new NodeAddress("127.0.0.1", port))));
+        replicas.serve(id);
+        replica = replicas.replica(id).orElseThrow();
+        await().atMost(Duration.ofMinutes(1))
+                .until(() -> replica.status().orElseThrow().writable());
+        limits.watchBusy(() -> busy);
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        host.close();
+        directory.close();
+        executor.shutdown();
+    }
+
+    @Test
+    void aBlockedDeletionIsRetriedBeforeTheNextFullPass() throws Exception {
+        List<PartitionId> visited = new ArrayList<>();
+        var retention = new LogRetention(
+                partition -> {
+                    visited.add(partition);
+                    return replicas.maintainer(partition);
+                },
+                Map.of(),
+                InstantSource.system());
+        appendAs(7);
+        retention.delete(metadata.image(), Set.of(), 0);
+        retention.delete(metadata.image(), Set.of(), 1);
+        assertThat(visited).hasSize(1);
+
+        replica.advanceLogStart(1).get(1, TimeUnit.MINUTES);
+        assertThat(replica.maintainer().isDeletionBlocked()).isTrue();
+        retention.delete(metadata.image(), Set.of(id), 2);
+        retention.delete(metadata.image(), Set.of(), 3);
+
+        assertThat(visited).hasSize(3);
+    }
+
+    @Test
+    void producersAreCountedAtOnceInABusyReplicaAndByTheFullPassInAnIdleOne() throws Exception {
+        limits.update(replicas, 0);
+        appendAs(7);
+        assertThat(producerBytesAt(1)).isZero();
+
+        busy.add(id);
+        long one = producerBytesAt(2);
+        busy.clear();
+        appendAs(8);
+
+        assertThat(one).isPositive();
+        assertThat(producerBytesAt(FULL_PASS_NANOS - 1)).isEqualTo(one);
+        assertThat(producerBytesAt(FULL_PASS_NANOS)).isEqualTo(2 * one);
+    }
+
+    @Test
+    void aRetiredReplicaAndAPeersLimitCountBeforeTheNextFullPass() throws Exception {
+        appendAs(7);
+        assertThat(producerBytesAt(0)).isPositive();
+
+        limits.watchPeers(() -> 5);
+        limits.update(replicas, 1);
+        assertThat(limits.producerLimit()).isEqualTo(5);
+
+        replicas.retire(id);
+        assertThat(producerBytesAt(2)).isZero();
+    }
+
+    private long producerBytesAt(long nowNanos) {
+        limits.update(replicas, nowNanos);
+        return limits.producerBytes();
+    }
+
+    private void appendAs(long producerId) throws Exception {
+        var builder = new RecordBatchBuilder(CompressionCodec.NONE, 1 << 20);
+        builder.tryAppend(1_000, null, ByteBuffer.allocate(1), List.of());
+        assertThat(replica.append(builder.build(producerId, (short) 0, 0)).get(1, TimeUnit.MINUTES))
+                .isInstanceOf(AppendResult.Appended.class);
+    }
+}
