@@ -2,7 +2,6 @@
 @import io.raftlog.tools.Units
 @import io.raftlog.tools.cli.cluster.RaftGroup
 @import io.raftlog.tools.console.nodes.NodePages
-@import io.raftlog.tools.console.web.Links
 @import io.raftlog.tools.console.web.Paging
 @import java.util.List
 @param List<ReplicaMove> moves
@@ -27,5 +26,5 @@
       </tbody>
     </table></div>
   @endif
-  @if(paused)<p>Resume them: @template.parts.command(Links.command("cluster", "resume-moves"))</p>@endif
+  @if(paused)<p>Resume them: @template.parts.command("raftlog cluster resume-moves")</p>@endif
 </section>

@@ -61,7 +61,7 @@ public final class ConsoleCommand extends LocalSubcommand {
         boolean isDefault = local.stream()
                 .allMatch(cluster -> cluster.root()
                         .equals(defaultDataDirectory().toAbsolutePath().normalize()));
-        List<String> dataOption = isDefault ? List.of() : List.of("--data", shownDirectory());
+        Optional<String> dataOption = isDefault ? Optional.empty() : Optional.of(shownDirectory());
         local.ifPresent(cluster -> {
             sections.add(FaultsPage.section(cluster, dataOption));
             sections.add(VerifyPages.section(cluster, stdio().directory().resolve(ReportFolder.DEFAULT_PARENT)));

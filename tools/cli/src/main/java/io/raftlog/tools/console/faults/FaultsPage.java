@@ -34,19 +34,19 @@ public final class FaultsPage {
     private static final Duration REFRESH_INTERVAL = Duration.ofMillis(500);
 
     private final LocalCluster cluster;
-    private final List<String> dataOption;
+    private final Optional<String> dataOption;
     private final NodeFaults faults;
     private final Lock startingWriter = new ReentrantLock();
     private volatile @Nullable WriterRun run;
 
-    private FaultsPage(LocalCluster cluster, List<String> dataOption) {
+    private FaultsPage(LocalCluster cluster, Optional<String> dataOption) {
         this.cluster = cluster;
-        this.dataOption = List.copyOf(dataOption);
+        this.dataOption = dataOption;
         this.faults = new NodeFaults(cluster);
     }
 
-    /** @param dataOption the words that make a command of {@code raftlog local} find this cluster; may be empty */
-    public static Section section(LocalCluster cluster, List<String> dataOption) {
+    /** @param dataOption the value of {@code --data}, if a command of {@code raftlog local} needs it to find this cluster */
+    public static Section section(LocalCluster cluster, Optional<String> dataOption) {
         var page = new FaultsPage(cluster, dataOption);
         return Section.of("Faults", Route.get(PATH, page::show), Route.post(PATH, LocalAdmin.only(cluster, page::act)));
     }

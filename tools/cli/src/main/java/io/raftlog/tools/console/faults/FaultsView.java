@@ -8,7 +8,6 @@ import io.raftlog.tools.cluster.LocalCluster.NodeState;
 import io.raftlog.tools.console.raft.GroupRow;
 import io.raftlog.tools.console.raft.RaftPicture;
 import io.raftlog.tools.console.web.Chart;
-import io.raftlog.tools.console.web.Links;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -32,7 +31,7 @@ public record FaultsView(
         Optional<WriterRun.Status> run,
         Optional<String> starting,
         Optional<ErrorReport> startFailure,
-        List<String> dataOption,
+        Optional<String> dataOption,
         boolean secured,
         boolean mayChange) {
     private static final int MAX_EVENTS = 4;
@@ -89,7 +88,11 @@ public record FaultsView(
         return Optional.of(
                 stopped.size() == 1
                         ? repair(NodeFaults.Action.RESTART, stopped.get(0), "down")
-                        : new Repair("start", "all", stopped.size() + " nodes are down.", command("start")));
+                        : new Repair(
+                                "start",
+                                "all",
+                                stopped.size() + " nodes are down.",
+                                LocalAdmin.command("start", dataOption)));
     }
 
     private Repair repair(NodeFaults.Action action, int node, String state) {
@@ -118,11 +121,9 @@ public record FaultsView(
         return run.failure().isEmpty() ? "at the end" : "before the error above";
     }
 
-    /** The command of {@code raftlog local} with these words. */
-    public String command(Object... words) {
-        return Links.command(Stream.of(Stream.of("local"), Stream.of(words), dataOption.stream())
-                .flatMap(each -> each)
-                .toArray());
+    /** The command that does the same as the button of a node. */
+    public String command(String verb, int node) {
+        return LocalAdmin.command(verb + " " + node, dataOption);
     }
 
     /** The last events, newest first. */

@@ -3,12 +3,11 @@ package io.raftlog.tools.console.faults;
 import io.raftlog.client.admin.Permission;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cluster.LocalCluster;
-import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Route;
-import java.util.List;
-import java.util.stream.Stream;
+import java.util.Optional;
 
 /** Authorizes the actions that pass through no node: signals to processes, and reading files on this machine. */
 public final class LocalAdmin {
@@ -31,14 +30,21 @@ public final class LocalAdmin {
      * Throws {@link CommandFailure} with the command that starts a secured cluster, if all its nodes are stopped. The console
      * cannot offer a button for that, because it cannot authenticate the user.
      */
-    public static void requireNodeForLogin(LocalCluster cluster, List<String> dataOption) {
+    public static void requireNodeForLogin(LocalCluster cluster, Optional<String> dataOption) {
         if (cluster.keys().isPresent() && !cluster.isRunning()) {
-            Object[] start = Stream.concat(Stream.of("local", "start"), dataOption.stream())
-                    .toArray();
             throw CommandFailure.of(
                     ErrorCode.UNREACHABLE,
                     "no node can check the login, because none is running",
-                    "start them:  " + Links.command(start));
+                    "start them:  " + command("start", dataOption));
         }
+    }
+
+    /** Returns a command of {@code raftlog local}, with {@code --data} if that has a value. */
+    static String command(String subcommand, Optional<String> dataOption) {
+        ShellCommand command = ShellCommand.of("local " + subcommand);
+        return dataOption
+                .map(data -> command.with("--data", data))
+                .orElse(command)
+                .toString();
     }
 }

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cluster.LocalCluster;
-import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Paging;
 import io.raftlog.tools.console.web.Request;
 import io.raftlog.tools.console.web.Response;
@@ -64,7 +64,7 @@ public final class VerifyPages {
         Paging<ReportFolder> paging = Paging.of(request, ReportFolder.in(directory));
         var view = new Reports(
                 directory, paging, paging.rows().stream().map(VerifyPages::row).toList());
-        return Response.page("Verify", "faults/reports.jte", view, Links.command("verify"))
+        return Response.page("Verify", "faults/reports.jte", view, "raftlog verify")
                 .every(REFRESH_INTERVAL);
     }
 
@@ -88,8 +88,9 @@ public final class VerifyPages {
         } catch (IOException e) {
             throw unreadable(e);
         }
-        String check = Links.command(
-                "verify", "history", folder.history(), "--config", folder.root().resolve("config.json"));
+        String check = ShellCommand.of("verify history", folder.history().toString())
+                .with("--config", folder.root().resolve("config.json"))
+                .toString();
         return Response.page(folder.name(), "faults/report.jte", view, check).under("Verify", "/verify");
     }
 

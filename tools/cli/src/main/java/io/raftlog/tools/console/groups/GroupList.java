@@ -2,7 +2,6 @@ package io.raftlog.tools.console.groups;
 
 import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.tools.console.watch.GroupLags;
-import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Paging;
 import io.raftlog.tools.console.web.Request;
 import io.raftlog.tools.console.web.Response;
@@ -60,7 +59,7 @@ public record GroupList(
                 .sorted(sorting.order())
                 .toList();
         var view = new GroupList(filter, topic, sorting, matches, Paging.of(request, matches), lags.age());
-        return Response.page("Groups", "groups/list.jte", view, Links.command("group", "lag"))
+        return Response.page("Groups", "groups/list.jte", view, "raftlog group lag")
                 .every(Duration.ofSeconds(2));
     }
 

@@ -63,7 +63,7 @@ public final class NodePages {
                 nodes.stream().anyMatch(node -> !node.member().rack().isEmpty()),
                 placement.moves(),
                 placement.movesPaused());
-        return Response.page("Nodes", "nodes/list.jte", view, Links.command("node", "list"))
+        return Response.page("Nodes", "nodes/list.jte", view, "raftlog node list")
                 .every(REFRESH);
     }
 
@@ -88,7 +88,7 @@ public final class NodePages {
                 placement.moves().stream().filter(move -> involves(move, id)).toList(),
                 placement.movesPaused(),
                 request.mayChange());
-        return Response.page("Node " + id, "nodes/node.jte", view, Links.command("cluster", "info"))
+        return Response.page("Node " + id, "nodes/node.jte", view, "raftlog cluster info")
                 .under("Nodes", "/nodes")
                 .every(REFRESH);
     }
@@ -127,7 +127,7 @@ public final class NodePages {
                         moves.stream()
                                 .map(move -> List.of(move.partition().toString(), ids(move.from()), ids(move.to())))
                                 .toList())
-                .page("Drain node " + id, Links.command("node", "drain", id))
+                .page("Drain node " + id, "raftlog node drain " + id)
                 .under("Nodes", "/nodes");
     }
 
@@ -141,7 +141,7 @@ public final class NodePages {
                         request,
                         "Node " + id + " will take replicas again. The next rebalance moves some to it.",
                         Links.to("nodes", id))
-                .page("Undrain node " + id, Links.command("node", "undrain", id))
+                .page("Undrain node " + id, "raftlog node undrain " + id)
                 .under("Nodes", "/nodes");
     }
 

@@ -7,7 +7,6 @@ import io.raftlog.tools.cli.cluster.HealthView;
 import io.raftlog.tools.console.watch.ClusterSnapshot;
 import io.raftlog.tools.console.watch.GroupLags;
 import io.raftlog.tools.console.web.Chart;
-import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Request;
 import io.raftlog.tools.console.web.Response;
 import io.raftlog.tools.console.web.Route;
@@ -38,7 +37,7 @@ public record Overview(ClusterSnapshot cluster, HealthView health, Map<String, L
                         Collectors.summingLong(leader -> leader.getValue().sizeBytes())));
         var view =
                 new Overview(cluster, cluster.health(), bytes, request.watch().groupLags());
-        return Response.page("Overview", "overview.jte", view, Links.command("cluster", "health"))
+        return Response.page("Overview", "overview.jte", view, "raftlog cluster health")
                 .every(Duration.ofSeconds(1));
     }
 

@@ -3,7 +3,6 @@ package io.raftlog.tools.console.raft;
 import io.raftlog.client.admin.Election;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.cluster.RaftGroup;
-import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Paging;
 import io.raftlog.tools.console.web.Request;
 import io.raftlog.tools.console.web.Response;
@@ -38,7 +37,7 @@ public record RaftPage(RaftPicture picture, Paging<GroupRow> rows, String topic,
         var view = new RaftPage(picture, Paging.of(request, rows), topic, search);
         Duration refresh = Duration.ofMillis(picture.groups().size() > MANY_GROUPS ? 2_000 : 500);
         return topic.isEmpty()
-                ? Response.page("Raft", "raft/page.jte", view, Links.command("cluster", "raft"))
+                ? Response.page("Raft", "raft/page.jte", view, "raftlog cluster raft")
                         .every(refresh)
                 : Response.page(
                                 topic,
@@ -59,7 +58,7 @@ public record RaftPage(RaftPicture picture, Paging<GroupRow> rows, String topic,
                 .sorted(Comparator.comparing(Election::time).reversed())
                 .toList();
         var view = new Elections(picture, Paging.of(request, newestFirst));
-        return Response.page("Elections", "raft/elections.jte", view, Links.command("cluster", "elections"))
+        return Response.page("Elections", "raft/elections.jte", view, "raftlog cluster elections")
                 .under("Raft", "/raft")
                 .every(Duration.ofSeconds(1));
     }

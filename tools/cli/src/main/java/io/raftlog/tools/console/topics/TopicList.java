@@ -8,7 +8,6 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.tools.console.groups.GroupRow;
 import io.raftlog.tools.console.watch.ClusterSnapshot;
 import io.raftlog.tools.console.web.Access;
-import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Paging;
 import io.raftlog.tools.console.web.Request;
 import io.raftlog.tools.console.web.Response;
@@ -86,7 +85,7 @@ public record TopicList(
                 cluster.rates().isKnown(),
                 lags.isPresent(),
                 request.access());
-        return Response.page("Topics", "topics/list.jte", view, Links.command("topic", "list"))
+        return Response.page("Topics", "topics/list.jte", view, "raftlog topic list")
                 .every(Duration.ofSeconds(2));
     }
 

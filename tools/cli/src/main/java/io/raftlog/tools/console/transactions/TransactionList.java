@@ -7,7 +7,6 @@ import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.console.web.Cells;
-import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Paging;
 import io.raftlog.tools.console.web.Plan;
 import io.raftlog.tools.console.web.Request;
@@ -45,7 +44,7 @@ public record TransactionList(
                         .count(),
                 all.stream().findFirst().map(TransactionListing::age),
                 request.mayChange());
-        return Response.page("Transactions", "transactions.jte", view, Links.command("transaction", "list"))
+        return Response.page("Transactions", "transactions.jte", view, "raftlog transaction list")
                 .every(Duration.ofSeconds(2));
     }
 

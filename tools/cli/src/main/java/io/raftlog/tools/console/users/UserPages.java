@@ -107,7 +107,7 @@ public final class UserPages {
                 .toList();
         var view = new Users(
                 request.await(security(request).whoAmI()), Paging.of(request, rows), filter, request.mayChange());
-        return Response.page("Users", "users/list.jte", view, Links.command("user", "list"));
+        return Response.page("Users", "users/list.jte", view, "raftlog user list");
     }
 
     private static Response describe(Request request) throws Exception {

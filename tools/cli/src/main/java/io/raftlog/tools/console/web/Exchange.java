@@ -307,7 +307,7 @@ public final class Exchange {
             default -> "That did not work";
         };
         boolean retries = isGet && status == 503;
-        String command = error.code().isEmpty() ? "" : Links.command("explain", error.code());
+        String command = error.code().isEmpty() ? "" : "raftlog explain " + error.code();
         return render(
                 status,
                 Response.page(title, "error.jte", new Failure(error, retries), command)

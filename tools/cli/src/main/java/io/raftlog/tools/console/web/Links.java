@@ -2,7 +2,6 @@ package io.raftlog.tools.console.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.raftlog.protocol.Names;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.ArrayList;
@@ -12,7 +11,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Encodes names in links and in commands, and decodes links. A name may be any text. */
+/** Encodes names in links, and decodes links. A name may be any text. */
 public final class Links {
     /** Precedes a segment that a browser would remove from the path, even if it is percent-encoded. */
     private static final String ESCAPE = "~";
@@ -34,14 +33,6 @@ public final class Links {
     public static String with(String link, String name, Object value) {
         String text = String.valueOf(value);
         return text.isEmpty() ? link : link + (link.contains("?") ? "&" : "?") + encode(name) + "=" + encode(text);
-    }
-
-    /** Returns a command of {@code raftlog} with quoted words. One with a name that a client has chosen needs {@code ShellCommand}. */
-    public static String command(Object... words) {
-        return Stream.of(words)
-                .map(String::valueOf)
-                .map(Names::shellWord)
-                .collect(Collectors.joining(" ", "raftlog ", ""));
     }
 
     private static String encode(String text) {

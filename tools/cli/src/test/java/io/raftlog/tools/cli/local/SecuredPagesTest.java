@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -118,7 +119,9 @@ class SecuredPagesTest {
                         null,
                         () -> true,
                         nodes::withoutLogin),
-                List.of(FaultsPage.section(local, List.of()), VerifyPages.section(local, folder.resolve("verify"))),
+                List.of(
+                        FaultsPage.section(local, Optional.empty()),
+                        VerifyPages.section(local, folder.resolve("verify"))),
                 RaftlogClient::connect);
     }
 

@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,9 +52,7 @@ class LocalPagesTest {
                         null,
                         () -> false,
                         cluster::clientConfig),
-                List.of(
-                        FaultsPage.section(cluster, List.of("--data", "my cluster")),
-                        VerifyPages.section(cluster, reports)),
+                List.of(FaultsPage.section(cluster, Optional.of("my cluster")), VerifyPages.section(cluster, reports)),
                 RaftlogClient::connect);
     }
 
@@ -80,7 +79,7 @@ class LocalPagesTest {
     void theLoginOfASecuredClusterWithoutANodeNamesTheCommandThatStartsIt() {
         var secured = LocalCluster.create(folder.resolve("secured"), LocalCluster.Layout.DEFAULT.withSecure(true));
 
-        assertThatThrownBy(() -> LocalAdmin.requireNodeForLogin(secured, List.of("--data", "my cluster")))
+        assertThatThrownBy(() -> LocalAdmin.requireNodeForLogin(secured, Optional.of("my cluster")))
                 .isInstanceOfSatisfying(
                         RuntimeException.class,
                         thrown -> assertThat(ErrorReport.of(thrown).advice())
