@@ -82,6 +82,7 @@ public record NodeBudgets(
      * @param sockets the file descriptors for the connections of all ports
      */
     public static NodeBudgets of(long heap, int sockets, Settings settings) {
+        int usable = sockets - sockets / SlotPool.SLOTS_PER_CLOSING;
         long peers = Math.max(
                 MIN_PEER_CONNECTIONS,
                 min(HeapShare.PEER_CONNECTIONS.bytes(heap) / PEER_CONNECTION_BYTES, sockets / 8, MAX_PEER_CONNECTIONS));
@@ -91,7 +92,7 @@ public record NodeBudgets(
                         HeapShare.HTTP_CONNECTIONS.bytes(heap) / HTTP_CONNECTION_BYTES,
                         sockets / 16,
                         MAX_HTTP_CONNECTIONS));
-        long clients = sockets - peers - http;
+        long clients = usable - peers - http;
         long grpc = clientConnections(
                 HeapShare.GRPC_CONNECTIONS.bytes(heap) / GRPC_CONNECTION_BYTES, clients / 4, settings);
         long kafka = clientConnections(

@@ -1,10 +1,15 @@
 package io.raftlog.budget;
 
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -23,6 +28,9 @@ import org.slf4j.LoggerFactory;
  *   <li>It has been inactive for the longest time.
  * </ol>
  *
+ * <p>Ranking the slots takes linear time, so one ranking selects several victims for the admissions that follow it.
+ * Otherwise a full port would accept too slowly to empty its backlog during a flood.
+ *
  * <p>Thread-safe.
  */
 public final class SlotPool {
@@ -34,6 +42,15 @@ public final class SlotPool {
      * early if an eighth of the pool fills with newer slots that are also unused.
      */
     private static final long FIRST_REQUEST_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** For each this many slots, one evicted connection may still be open; see {@link #maxClosing}. */
+    static final int SLOTS_PER_CLOSING = 32;
+
+    /** A ranking selects one victim for each this many slots, and at least one. */
+    static final int SLOTS_PER_VICTIM = 64;
+
+    /** The age at which a ranking is discarded, because other slots may have become idle by then. */
+    private static final long RANKING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * The common owner, in the memory pool, of all connections that have never completed a request. Together they get
@@ -47,16 +64,100 @@ public final class SlotPool {
     /** A user as the owner of slots and leases. */
     private record User(String principal) {}
 
-    /** The number of slots of one address or owner. */
+    /** The number of slots of one owner. */
     private static final class Count {
         private int slots;
+    }
+
+    /** The state of a slot at the time of a ranking. The least candidate is evicted first. */
+    private record Candidate(Slot slot, boolean unused, int ownerSlots, boolean idle, long activeAtNanos)
+            implements Comparable<Candidate> {
+        /**
+         * Whether the rank still holds: the slot has not been active, its owner has not shrunk, and no other owner has
+         * outgrown it. Large owners get some slack, because a flood changes their sizes with each admission.
+         */
+        boolean isCurrent(int peakOwnerSlots) {
+            int slack = ownerSlots / SLOTS_PER_VICTIM;
+            return slot.activeAtNanos == activeAtNanos
+                    && (unused || (slot.ofOwner.slots >= ownerSlots - slack && peakOwnerSlots <= ownerSlots + slack));
+        }
+
+        @Override
+        public int compareTo(Candidate other) {
+            if (unused != other.unused) {
+                return unused ? -1 : 1;
+            }
+            if (ownerSlots != other.ownerSlots) {
+                return Integer.compare(other.ownerSlots, ownerSlots);
+            }
+            if (idle != other.idle) {
+                return idle ? -1 : 1;
+            }
+            return Long.signum(
+                    activeAtNanos != other.activeAtNanos
+                            ? activeAtNanos - other.activeAtNanos
+                            : slot.admission - other.slot.admission);
+        }
+    }
+
+    /** The slots that share a limit: all slots of the pool, or those of one address. */
+    private static final class Scope {
+        /** In the order of admission. */
+        private final Set<Slot> slots = new LinkedHashSet<>();
+        /** The remaining victims of the last ranking, in the order of eviction. */
+        private final Map<Slot, Candidate> victims = new LinkedHashMap<>();
+
+        private long rankedAtNanos;
+        /** The largest size to which the owner of one of these slots has grown since the last ranking. */
+        private int peakOwnerSlots;
+
+        boolean remove(Slot slot) {
+            victims.remove(slot);
+            return slots.remove(slot);
+        }
+
+        @Nullable
+        Slot victim(boolean spareBusy, long nowNanos) {
+            if (nowNanos - rankedAtNanos < RANKING_NANOS) {
+                for (Iterator<Candidate> ranked = victims.values().iterator(); ranked.hasNext(); ) {
+                    Candidate next = ranked.next();
+                    if (next.isCurrent(peakOwnerSlots)) {
+                        return next.slot();
+                    }
+                    ranked.remove();
+                }
+            }
+            rank(spareBusy, nowNanos);
+            return victims.keySet().stream().findFirst().orElse(null);
+        }
+
+        private void rank(boolean spareBusy, long nowNanos) {
+            int newerUnused = (int) slots.stream().filter(slot -> !slot.used).count();
+            List<Candidate> candidates = new ArrayList<>(slots.size());
+            for (Slot slot : slots) {
+                long activeAtNanos = slot.activeAtNanos;
+                newerUnused -= slot.used ? 0 : 1;
+                boolean idle = slot.isIdle(newerUnused, nowNanos);
+                if (!spareBusy || !slot.busy) {
+                    candidates.add(new Candidate(slot, !slot.used && idle, slot.ofOwner.slots, idle, activeAtNanos));
+                }
+            }
+            var heap = new PriorityQueue<>(candidates);
+            victims.clear();
+            while (!heap.isEmpty() && victims.size() < Math.max(1, slots.size() / SLOTS_PER_VICTIM)) {
+                Candidate next = heap.remove();
+                victims.put(next.slot(), next);
+            }
+            rankedAtNanos = nowNanos;
+            peakOwnerSlots = 0;
+        }
     }
 
     private final String name;
     private final int limitPerAddress;
     private final LongSupplier nanoTime;
-    private final Set<Slot> slots = new LinkedHashSet<>();
-    private final Map<Object, Count> byAddress = new HashMap<>();
+    private final Scope all = new Scope();
+    private final Map<InetAddress, Scope> byAddress = new HashMap<>();
     private final Map<Object, Count> byOwner = new HashMap<>();
     private volatile int limit;
     private long admissions;
@@ -77,7 +178,7 @@ public final class SlotPool {
     /** One admitted connection or call. Thread-safe. */
     public final class Slot {
         private final InetAddress address;
-        private final Count ofAddress;
+        private final Scope ofAddress;
         private final Runnable onEviction;
         private final long admission = ++admissions;
         private volatile long activeAtNanos = nanoTime.getAsLong();
@@ -89,9 +190,9 @@ public final class SlotPool {
 
         private Slot(InetAddress address, Runnable onEviction) {
             this.address = address;
-            this.ofAddress = increment(byAddress, address);
+            this.ofAddress = byAddress.computeIfAbsent(address, first -> new Scope());
             this.owner = address;
-            this.ofOwner = increment(byOwner, address);
+            this.ofOwner = increment(address, ofAddress);
             this.onEviction = onEviction;
         }
 
@@ -122,10 +223,10 @@ public final class SlotPool {
                 return;
             }
             synchronized (SlotPool.this) {
-                if (slots.contains(this)) {
-                    decrement(byOwner, owner, ofOwner);
+                if (all.slots.contains(this)) {
+                    decrement(owner, ofOwner);
                     owner = new User(principal);
-                    ofOwner = increment(byOwner, owner);
+                    ofOwner = increment(owner, ofAddress);
                 }
             }
         }
@@ -147,9 +248,12 @@ public final class SlotPool {
         }
 
         private void remove() {
-            if (slots.remove(this)) {
-                decrement(byAddress, address, ofAddress);
-                decrement(byOwner, owner, ofOwner);
+            if (all.remove(this)) {
+                ofAddress.remove(this);
+                if (ofAddress.slots.isEmpty()) {
+                    byAddress.remove(address);
+                }
+                decrement(owner, ofOwner);
             }
         }
 
@@ -158,7 +262,7 @@ public final class SlotPool {
          * has time to send a request. It becomes idle when newer unused slots fill an eighth of the pool. It also
          * becomes idle when it is a second old and that many slots, used or not, have been admitted after it.
          *
-         * @param newerUnused the number of unused slots that were admitted after this one
+         * @param newerUnused the number of unused slots in the scope that were admitted after this one
          */
         private boolean isIdle(int newerUnused, long nowNanos) {
             if (used) {
@@ -166,17 +270,6 @@ public final class SlotPool {
             }
             return newerUnused >= limit / 8
                     || (admissions - admission >= limit / 8 && nowNanos - activeAtNanos >= FIRST_REQUEST_NANOS);
-        }
-
-        private boolean goesBefore(boolean idle, Slot other, boolean otherIsIdle) {
-            boolean unused = !used && idle;
-            if (unused != (!other.used && otherIsIdle)) {
-                return unused;
-            }
-            if (ofOwner.slots != other.ofOwner.slots) {
-                return ofOwner.slots > other.ofOwner.slots;
-            }
-            return idle != otherIsIdle ? idle : activeAtNanos - other.activeAtNanos < 0;
         }
     }
 
@@ -191,10 +284,11 @@ public final class SlotPool {
         Slot admitted = null;
         boolean warn = false;
         synchronized (this) {
-            Count known = byAddress.get(address);
-            boolean addressIsFull = known != null && known.slots >= limitPerAddress;
-            if (addressIsFull || slots.size() >= limit) {
-                victim = victim(addressIsFull ? known : null);
+            Scope known = byAddress.get(address);
+            Scope scope = known != null && known.slots.size() >= limitPerAddress ? known : all;
+            boolean addressIsFull = scope != all;
+            if (addressIsFull || all.slots.size() >= limit) {
+                victim = scope.victim(addressIsFull, nanoTime.getAsLong());
                 warn = isWarningDue();
             }
             if (victim != null) {
@@ -207,7 +301,8 @@ public final class SlotPool {
                 refusals++;
             } else {
                 admitted = new Slot(address, onEviction);
-                slots.add(admitted);
+                all.slots.add(admitted);
+                admitted.ofAddress.slots.add(admitted);
             }
         }
         if (victim != null) {
@@ -219,34 +314,18 @@ public final class SlotPool {
         return Optional.ofNullable(admitted);
     }
 
-    private static Count increment(Map<Object, Count> counts, Object key) {
-        Count count = counts.computeIfAbsent(key, first -> new Count());
+    private Count increment(Object owner, Scope ofAddress) {
+        Count count = byOwner.computeIfAbsent(owner, first -> new Count());
         count.slots++;
+        all.peakOwnerSlots = Math.max(all.peakOwnerSlots, count.slots);
+        ofAddress.peakOwnerSlots = Math.max(ofAddress.peakOwnerSlots, count.slots);
         return count;
     }
 
-    private static void decrement(Map<Object, Count> counts, Object key, Count count) {
+    private void decrement(Object owner, Count count) {
         if (--count.slots == 0) {
-            counts.remove(key);
+            byOwner.remove(owner);
         }
-    }
-
-    /** @param only if not null, the slot to evict is chosen only among this address's slots that are not busy */
-    private @Nullable Slot victim(@Nullable Count only) {
-        long nowNanos = nanoTime.getAsLong();
-        int newerUnused = (int) slots.stream().filter(slot -> !slot.used).count();
-        Slot victim = null;
-        boolean victimIsIdle = false;
-        for (Slot slot : slots) {
-            newerUnused -= slot.used ? 0 : 1;
-            boolean idle = slot.isIdle(newerUnused, nowNanos);
-            if ((only == null || (slot.ofAddress == only && !slot.busy))
-                    && (victim == null || slot.goesBefore(idle, victim, victimIsIdle))) {
-                victim = slot;
-                victimIsIdle = idle;
-            }
-        }
-        return victim;
     }
 
     private boolean isWarningDue() {
@@ -272,6 +351,11 @@ public final class SlotPool {
         return closing;
     }
 
+    /** How many evicted connections may still be open. {@link NodeBudgets} reserves file descriptors for them. */
+    public int maxClosing() {
+        return limit / SLOTS_PER_CLOSING;
+    }
+
     public int limit() {
         return limit;
     }
@@ -282,6 +366,6 @@ public final class SlotPool {
     }
 
     public synchronized Usage usage() {
-        return new Usage(limit, slots.size(), evictions, refusals);
+        return new Usage(limit, all.slots.size(), evictions, refusals);
     }
 }

@@ -53,7 +53,10 @@ class NodeBudgetsTest {
                 assertThat(budgets.kafkaConnections().limit()
                                 + budgets.grpcConnections().limit()
                                 + budgets.peerConnections().limit()
-                                + budgets.httpConnections().limit())
+                                + budgets.httpConnections().limit()
+                                + budgets.kafkaConnections().maxClosing()
+                                + budgets.grpcConnections().maxClosing()
+                                + budgets.httpConnections().maxClosing())
                         .isLessThanOrEqualTo(sockets);
             }
         }

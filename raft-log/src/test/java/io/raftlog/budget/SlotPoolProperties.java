@@ -6,12 +6,15 @@ import io.raftlog.budget.SlotPool.Slot;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -80,11 +83,14 @@ class SlotPoolProperties {
     }
 
     private static Optional<Model> victim(List<Model> open, InetAddress newcomer, long admissions, long now) {
-        Predicate<Model> isNew = slot -> unusedAfter(open, slot) < LIMIT / 8
-                && (admissions - slot.admission < LIMIT / 8 || now - slot.activeAt < SECOND_NANOS);
         boolean addressIsFull = count(open, newcomer) == PER_ADDRESS;
-        return open.stream()
-                .filter(slot -> addressIsFull ? slot.address.equals(newcomer) && !slot.busy : open.size() == LIMIT)
+        List<Model> scope = open.stream()
+                .filter(slot -> !addressIsFull || slot.address.equals(newcomer))
+                .toList();
+        Predicate<Model> isNew = slot -> unusedAfter(scope, slot) < LIMIT / 8
+                && (admissions - slot.admission < LIMIT / 8 || now - slot.activeAt < SECOND_NANOS);
+        return scope.stream()
+                .filter(slot -> addressIsFull ? !slot.busy : open.size() == LIMIT)
                 .min(Comparator.<Model, Boolean>comparing(slot -> slot.used || isNew.test(slot))
                         .thenComparing(slot -> -count(open, slot.address))
                         .thenComparing(slot -> slot.busy || (!slot.used && isNew.test(slot)))
@@ -135,6 +141,76 @@ class SlotPoolProperties {
         }
 
         assertThat(evicted).isFalse();
+    }
+
+    /** In a large pool, one ranking selects several victims. Their order must not outlast what it was based on. */
+    @Property(tries = 20, seed = "1")
+    void aLargePoolEvictsTheSlotThatWasInactiveForLongest(@ForAll long seed, @ForAll boolean limitsAddress) {
+        int size = 8 * SlotPool.SLOTS_PER_VICTIM;
+        var random = new Random(seed);
+        var now = new AtomicLong();
+        var pool = new SlotPool(
+                "connections", limitsAddress ? 2 * size : size, limitsAddress ? size : 2 * size, now::incrementAndGet);
+        List<Slot> byActivity = new ArrayList<>();
+        for (int step = 0; step < 4 * size; step++) {
+            int action = byActivity.size() < size ? 0 : random.nextInt(4);
+            if (action < 2) {
+                Slot expected = byActivity.size() == size ? byActivity.get(0) : null;
+                var slot = new AtomicReference<Slot>();
+                slot.set(pool.admit(InetAddress.getLoopbackAddress(), () -> byActivity.remove(slot.get()))
+                        .orElseThrow());
+                assertThat(byActivity).doesNotContain(expected).hasSizeLessThan(size);
+                Slot admitted = Objects.requireNonNull(slot.get());
+                admitted.markActive(false);
+                byActivity.add(admitted);
+            } else if (action == 2) {
+                Slot active = byActivity.remove(random.nextInt(8));
+                active.markActive(false);
+                byActivity.add(active);
+            } else {
+                byActivity.remove(random.nextInt(8)).release();
+            }
+        }
+    }
+
+    @Property(tries = 20, seed = "1")
+    void aLargePoolEvictsOnlyFromALargestOwner(@ForAll long seed) throws UnknownHostException {
+        int size = 8 * SlotPool.SLOTS_PER_VICTIM;
+        var random = new Random(seed);
+        var pool = new SlotPool("connections", size, size + 1, () -> 0);
+        int[] open = new int[size / 4];
+        for (int step = 0; step < 3 * size; step++) {
+            int host = random.nextInt(step < 2 * size ? open.length : 2);
+            pool.admit(InetAddress.getByAddress(new byte[] {10, 0, 0, (byte) host}), () -> {
+                        assertThat(open[host])
+                                .isEqualTo(Arrays.stream(open).max().orElseThrow());
+                        open[host]--;
+                    })
+                    .orElseThrow()
+                    .markActive(random.nextBoolean());
+            open[host]++;
+        }
+    }
+
+    @Example
+    void anOldRankingDoesNotEvictABusySlotAfterAnotherHasBecomeIdle() {
+        int size = 8 * SlotPool.SLOTS_PER_VICTIM;
+        var now = new AtomicLong();
+        var pool = new SlotPool("connections", size, 2 * size, now::get);
+        List<Slot> slots = new ArrayList<>();
+        List<Integer> evicted = new ArrayList<>();
+        for (int i = 0; i <= size; i++) {
+            int number = i;
+            slots.add(pool.admit(InetAddress.getLoopbackAddress(), () -> evicted.add(number))
+                    .orElseThrow());
+            slots.get(i).markActive(true);
+        }
+        slots.get(size / 2).markActive(false);
+        now.addAndGet(SECOND_NANOS);
+
+        pool.admit(InetAddress.getLoopbackAddress(), () -> {});
+
+        assertThat(evicted).containsExactly(0, size / 2);
     }
 
     private static long count(List<Model> open, InetAddress address) {

@@ -13,6 +13,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftlog.broker.api.Api;
+import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.broker.listener.network.HeaderLogin;
 import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.budget.NodeBudgets;
@@ -120,7 +121,7 @@ public final class GrpcListener implements AutoCloseable {
                 // Refuse gRPC compression: records are compressed already, and a compressed request could expand a
                 // thousandfold.
                 .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false))
-                .bossEventLoopGroup(network)
+                .bossEventLoopGroup(BoundedAcceptor.newEventLoop(network))
                 .workerEventLoopGroup(network)
                 .executor(executor)
                 .maxInboundMessageSize(MAX_REQUEST_BYTES)

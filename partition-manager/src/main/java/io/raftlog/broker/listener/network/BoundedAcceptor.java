@@ -8,28 +8,31 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftlog.budget.SlotPool;
 import io.raftlog.budget.SlotPool.Slot;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
  * Takes a slot from a {@link SlotPool} for each accepted connection, and closes the connections that the pool evicts.
+ * Accepting pauses while too many evicted connections still hold their file descriptors.
  *
  * <p>Confined to the event loop of the server channel.
  */
 public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
     private static final int BACKLOG = 1_024;
 
-    /** Accepting pauses while more evicted connections than this still hold their file descriptors. */
-    private static final int MAX_CLOSING = 4;
-
+    /** How many connections are accepted between two checks of {@link SlotPool#maxClosing}. */
     private static final int ACCEPTS_PER_TURN = 4;
 
     private final SlotPool slots;
@@ -38,6 +41,17 @@ public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
     private BoundedAcceptor(SlotPool slots, BiConsumer<Channel, Slot> setUp) {
         this.slots = slots;
         this.setUp = setUp;
+    }
+
+    /**
+     * Returns the event loop for a server channel, which shuts down after {@code network}. On one of the loops that
+     * serve requests, a busy node would accept too slowly, and a newcomer would wait in the backlog behind a flood.
+     */
+    public static EventLoopGroup newEventLoop(EventLoopGroup network) {
+        var acceptor = new MultiThreadIoEventLoopGroup(
+                1, new DefaultThreadFactory("raftlog-acceptor", true), NioIoHandler.newFactory());
+        network.terminationFuture().addListener(done -> acceptor.shutdownGracefully(0, 0, TimeUnit.SECONDS));
+        return acceptor;
     }
 
     /** @param setUp adds the handlers of an admitted connection, before it is registered with its event loop */
@@ -60,7 +74,7 @@ public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
             throws IOException {
         try {
             return new ServerBootstrap()
-                    .group(network)
+                    .group(newEventLoop(network), network)
                     .channelFactory(() -> newChannel(slots, setUp))
                     .option(ChannelOption.SO_BACKLOG, BACKLOG)
                     .childOption(ChannelOption.TCP_NODELAY, true)
@@ -90,25 +104,39 @@ public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
         Channel connection = (Channel) accepted;
+        var evicted = new CompletableFuture<Void>();
         // The address is null if the client has closed the connection already.
         Optional<Slot> slot = connection.remoteAddress() instanceof InetSocketAddress remote
-                ? slots.admit(remote.getAddress(), () -> abort(connection))
+                ? slots.admit(remote.getAddress(), () -> evicted.complete(null))
                 : Optional.empty();
         if (slot.isEmpty()) {
             connection.unsafe().closeForcibly();
             return;
         }
-        setUp.accept(connection, slot.get());
+        try {
+            setUp.accept(connection, slot.get());
+        } catch (RuntimeException | Error e) {
+            connection.unsafe().closeForcibly();
+            slot.get().release();
+            throw e;
+        }
         context.fireChannelRead(connection);
         connection.closeFuture().addListener(closed -> slot.get().release());
+        // Another listener of the pool may evict the connection before it has an event loop that could close it.
+        evicted.thenRun(() -> abort(connection));
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        if (slots.closing() > MAX_CLOSING) {
-            context.channel().config().setAutoRead(false);
-            context.executor().schedule(() -> context.channel().config().setAutoRead(true), 1, TimeUnit.MILLISECONDS);
-        }
+        updateAutoRead(context);
         context.fireChannelReadComplete();
+    }
+
+    private void updateAutoRead(ChannelHandlerContext context) {
+        boolean paused = slots.closing() > slots.maxClosing();
+        context.channel().config().setAutoRead(!paused);
+        if (paused && context.channel().isOpen()) {
+            context.executor().schedule(() -> updateAutoRead(context), 1, TimeUnit.MILLISECONDS);
+        }
     }
 }
