@@ -30,7 +30,11 @@ import java.util.function.BiConsumer;
  * <p>Confined to the event loop of the server channel.
  */
 public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
-    private static final int BACKLOG = 1_024;
+    /**
+     * A long backlog delays a newcomer's first request beyond its timeout during a flood. The client then reconnects at
+     * the end of the queue. With a short backlog TCP retries the connection, before any request timeout has started.
+     */
+    private static final int BACKLOG = 128;
 
     /** How many connections are accepted between two checks of {@link SlotPool#maxClosing}. */
     private static final int ACCEPTS_PER_TURN = 4;
@@ -58,6 +62,7 @@ public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
     public static ServerChannel newChannel(SlotPool slots, BiConsumer<Channel, Slot> setUp) {
         var server = new NioServerSocketChannel();
         server.config()
+                .setBacklog(BACKLOG)
                 .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
                 .maxMessagesPerRead(ACCEPTS_PER_TURN);
         server.pipeline().addLast(new BoundedAcceptor(slots, setUp));
@@ -76,7 +81,6 @@ public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
             return new ServerBootstrap()
                     .group(newEventLoop(network), network)
                     .channelFactory(() -> newChannel(slots, setUp))
-                    .option(ChannelOption.SO_BACKLOG, BACKLOG)
                     .childOption(ChannelOption.TCP_NODELAY, true)
                     .childHandler(new ChannelInitializer<>() {
                         @Override
