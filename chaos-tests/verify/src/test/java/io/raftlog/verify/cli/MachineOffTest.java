@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -168,9 +169,12 @@ class MachineOffTest {
         return arguments.toArray(String[]::new);
     }
 
+    /** Waits for a leader, because a healthy cluster may start an election at any time. */
     private static int metadataLeader() {
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
-            return client.admin().describeCluster().join().metadataLeader().orElseThrow();
+            return await().atMost(DEADLINE)
+                    .until(() -> client.admin().describeCluster().join().metadataLeader(), OptionalInt::isPresent)
+                    .getAsInt();
         }
     }
 }

@@ -2,6 +2,7 @@ package io.raftlog.client.admin;
 
 import io.raftlog.model.NodeAddress;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -11,12 +12,27 @@ import java.util.OptionalInt;
  *
  * <p>Immutable.
  *
- * @param metadataLeader the leader of the metadata group; empty if there is none
+ * @param metadataLeader the leader of the metadata group; empty if none is known, as during an election
  * @param nodes all nodes, ordered by id, including founding nodes that have not joined yet
  */
 public record ClusterDescription(String clusterId, OptionalInt metadataLeader, List<Node> nodes) {
     public ClusterDescription {
         nodes = List.copyOf(nodes);
+    }
+
+    /**
+     * Returns the node whose status says that it leads the metadata group; empty if there is none. A deposed leader may
+     * not know of its successor yet, so the highest term decides (Raft §5.1).
+     */
+    public static OptionalInt metadataLeaderAmong(List<Node> nodes) {
+        return nodes.stream()
+                .flatMap(node -> node.status().stream())
+                .filter(status -> status.metadataLeader().equals(OptionalInt.of(status.nodeId())))
+                .max(Comparator.comparingLong(status -> status.metadataReplica()
+                        .map(NodeStatus.MetadataReplica::term)
+                        .orElse(0L)))
+                .map(NodeStatus::metadataLeader)
+                .orElse(OptionalInt.empty());
     }
 
     /**

@@ -17,6 +17,7 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.GetMetadataResponse;
+import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.tier.Slow;
 import java.time.Duration;
@@ -30,6 +31,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class AdminTest {
@@ -129,6 +132,41 @@ class AdminTest {
                 .containsExactly(true, false, true);
         assertThat(description.nodes().get(1).unreachable()).contains("refused");
         assertThat(description.nodes().get(0).status().map(NodeStatus::ready)).isEqualTo(Optional.of(true));
+    }
+
+    /** A node that was cut off knows no leader, or a former one, until the leader has reached it again. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void theMetadataLeaderDoesNotDependOnTheNodeThatServesTheMetadata(int staleLeader) {
+        cluster.onResponse(response -> response instanceof GetMetadataResponse metadata
+                ? metadata.toBuilder().setMetadataLeaderId(staleLeader).build()
+                : response);
+
+        assertThat(client.admin().describeCluster().join().metadataLeader()).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void ofSeveralNodesThatClaimToLeadTheMetadataTheOneWithTheHighestTermDoes(int newest) {
+        cluster.onResponse(response -> {
+            if (!(response instanceof GetNodeStatusResponse status)) {
+                return response;
+            }
+            var claim = status.toBuilder().setMetadataLeaderId(status.getNodeId());
+            claim.getMetadataReplicaBuilder()
+                    .setLeaderId(status.getNodeId())
+                    .setTerm(status.getNodeId() == newest ? 8 : 7);
+            return claim.build();
+        });
+
+        assertThat(client.admin().describeCluster().join().metadataLeader()).hasValue(newest);
+    }
+
+    @Test
+    void aMetadataLeaderThatOnlyTheClientCannotReachIsStillNamed() {
+        cluster.node(1).kill();
+
+        assertThat(client.admin().describeCluster().join().metadataLeader()).hasValue(1);
     }
 
     @Test

@@ -239,13 +239,16 @@ public final class RoutedAdmin implements Admin {
                         "",
                         true,
                         Optional.empty()));
-        return Futures.all(futures)
-                .thenApply(nodes -> new ClusterDescription(
-                        view.clusterId(),
-                        Descriptions.nodeId(view.metadataLeaderId()),
-                        Stream.concat(nodes.stream(), awaited)
-                                .sorted(Comparator.comparingInt(ClusterDescription.Node::nodeId))
-                                .toList()));
+        return Futures.all(futures).thenApply(nodes -> {
+            // The view comes from one arbitrary node, which may have been cut off. The leader's own status is better.
+            int leader = ClusterDescription.metadataLeaderAmong(nodes).orElse(view.metadataLeaderId());
+            return new ClusterDescription(
+                    view.clusterId(),
+                    Descriptions.nodeId(leader),
+                    Stream.concat(nodes.stream(), awaited)
+                            .sorted(Comparator.comparingInt(ClusterDescription.Node::nodeId))
+                            .toList());
+        });
     }
 
     @Override

@@ -59,13 +59,7 @@ public record ClusterSnapshot(
     public ClusterDescription description() {
         List<ClusterDescription.Node> members =
                 nodes.stream().map(Reading::node).toList();
-        return new ClusterDescription(
-                clusterId,
-                members.stream()
-                        .flatMap(node -> node.status().stream())
-                        .flatMapToInt(status -> status.metadataLeader().stream().filter(id -> id == status.nodeId()))
-                        .findFirst(),
-                members);
+        return new ClusterDescription(clusterId, ClusterDescription.metadataLeaderAmong(members), members);
     }
 
     /** The leader replicas on the nodes that respond. Of two that claim a partition, the one with the higher term leads. */
