@@ -12,6 +12,7 @@ import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,6 +60,47 @@ class BoundedAcceptorTest {
             network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
         }
         await().atMost(TIMEOUT).until(server.eventLoop()::isTerminated);
+    }
+
+    /** A connection that is not established yet has not started a request timeout either. */
+    @Test
+    void fewConnectionsAreEstablishedAheadOfTheAcceptor() throws IOException {
+        var slots = new SlotPool("connections", LIMIT, Integer.MAX_VALUE, System::nanoTime);
+        EventLoopGroup network = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+        var busy = new CompletableFuture<Void>();
+        Channel server =
+                BoundedAcceptor.bind(new NodeAddress(HOST, 0), network, slots, (connection, slot) -> busy.join());
+        List<SocketChannel> sockets = new ArrayList<>();
+        try {
+            // The acceptor must block before the backlog fills, or TCP's retries would find room in it.
+            sockets.add(SocketChannel.open(server.localAddress()));
+            await().atMost(TIMEOUT).until(() -> slots.usage().open() == 1);
+            for (int i = 0; i < LIMIT; i++) {
+                SocketChannel socket = SocketChannel.open();
+                sockets.add(socket);
+                socket.configureBlocking(false);
+                socket.connect(server.localAddress());
+            }
+
+            await().during(Duration.ofMillis(300))
+                    .atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(established(sockets)).isBetween(100, 200));
+        } finally {
+            busy.complete(null);
+            for (SocketChannel socket : sockets) {
+                socket.close();
+            }
+            server.close().syncUninterruptibly();
+            network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+        }
+    }
+
+    private static int established(List<SocketChannel> sockets) throws IOException {
+        int established = 0;
+        for (SocketChannel socket : sockets) {
+            established += socket.finishConnect() ? 1 : 0;
+        }
+        return established;
     }
 
     /** A slot that is never released would count as closing, and so pause the port forever. */
