@@ -29,7 +29,9 @@ import org.slf4j.LoggerFactory;
  * </ol>
  *
  * <p>Ranking the slots takes linear time, so one ranking selects several victims for the admissions that follow it.
- * Otherwise a full port would accept too slowly to empty its backlog during a flood.
+ * Otherwise a full port would accept too slowly to empty its backlog during a flood. The criteria therefore hold as of
+ * a ranking that is at most a second old, and the size of an owner holds to within a 64th. A slot that has been active
+ * since the ranking is spared.
  *
  * <p>Thread-safe.
  */
