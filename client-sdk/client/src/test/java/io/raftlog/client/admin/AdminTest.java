@@ -13,6 +13,7 @@ import io.raftlog.client.error.OutcomeUnknownException;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.client.fake.FakeCluster;
+import io.raftlog.client.fake.FakePartition;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
@@ -118,6 +119,38 @@ class AdminTest {
         assertThat(second.followers())
                 .extracting(ReplicaStatus.Follower::nodeId)
                 .containsExactly(1, 3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTopicDescriptionNamesTheLeaderOfTheHighestEpoch(boolean statusIsStale) {
+        FakePartition partition = cluster.createTopic("orders", 1).get(0);
+        if (statusIsStale) {
+            cluster.onResponse(response -> {
+                if (!(response instanceof GetNodeStatusResponse status)) {
+                    return response;
+                }
+                var stale = status.toBuilder();
+                stale.getReplicasBuilder(0)
+                        .setLeader(status.getNodeId() == 1)
+                        .setLeaderId(1)
+                        .setLeaderEpoch(partition.leaderEpoch() - 1);
+                return stale.build();
+            });
+        } else {
+            IntStream.rangeClosed(1, 3).forEach(cluster::freezeMetadata);
+        }
+        partition.elect(3);
+
+        Topic.Partition layout = client.admin()
+                .describeTopic("orders")
+                .join()
+                .partitions()
+                .get(0)
+                .layout();
+
+        assertThat(layout.leader()).hasValue(3);
+        assertThat(layout.leaderEpoch()).isEqualTo(partition.leaderEpoch());
     }
 
     @Test

@@ -23,6 +23,7 @@ import io.raftlog.protocol.v1.ListedTransaction;
 import io.raftlog.protocol.v1.MetadataReplicaStatus;
 import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.protocol.v1.Notice;
+import io.raftlog.protocol.v1.PartitionInfo;
 import io.raftlog.protocol.v1.RecoverResponse;
 import io.raftlog.protocol.v1.TopicInfo;
 import java.time.Duration;
@@ -32,9 +33,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
-/** Translates routing and protocol values to those of the admin API. Contains no other logic. */
+/** Translates routing and protocol values to those of the admin API. */
 public final class Descriptions {
     private Descriptions() {}
 
@@ -50,7 +52,7 @@ public final class Descriptions {
 
     static TopicDescription topic(
             CachedTopic view, Map<PartitionId, ReplicaStatus> leaders, List<NodeStatus> nodes, CachedCluster cluster) {
-        Topic topic = topic(view);
+        Topic topic = topic(view, partition -> Optional.ofNullable(leaders.get(view.partitionId(partition))));
         return new TopicDescription(
                 topic,
                 topic.partitions().stream()
@@ -149,23 +151,33 @@ public final class Descriptions {
     }
 
     static Topic topic(CachedTopic topic) {
+        return topic(topic, partition -> Optional.empty());
+    }
+
+    private static Topic topic(CachedTopic topic, IntFunction<Optional<ReplicaStatus>> leaderOf) {
         TopicInfo info = topic.info();
         return new Topic(
                 info.getName(),
                 topic.id(),
                 info.getReplicationFactor(),
                 info.getPartitionsList().stream()
-                        .map(partition -> new Topic.Partition(
-                                partition.getPartition(),
-                                nodeId(partition.getLeaderId()),
-                                partition.getLeaderEpoch(),
-                                partition.getReplicasList()))
+                        .map(partition -> partition(partition, leaderOf.apply(partition.getPartition())))
                         .toList(),
                 info.getConfigsMap(),
                 info.getEffectiveConfigsMap(),
                 info.getCreatedAtMs() == 0
                         ? Optional.empty()
                         : Optional.of(Instant.ofEpochMilli(info.getCreatedAtMs())));
+    }
+
+    /** The metadata comes from one node, which may have been cut off. A leader's own status wins, unless it is older. */
+    private static Topic.Partition partition(PartitionInfo info, Optional<ReplicaStatus> leader) {
+        Optional<ReplicaStatus> current = leader.filter(status -> status.leaderEpoch() >= info.getLeaderEpoch());
+        return new Topic.Partition(
+                info.getPartition(),
+                current.map(ReplicaStatus::leaderId).orElse(nodeId(info.getLeaderId())),
+                current.map(ReplicaStatus::leaderEpoch).orElse(info.getLeaderEpoch()),
+                info.getReplicasList());
     }
 
     static NodeStatus node(GetNodeStatusResponse node, CachedCluster view) {
