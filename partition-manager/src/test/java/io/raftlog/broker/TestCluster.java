@@ -30,11 +30,10 @@ import io.raftlog.protocol.v1.ReplicaMove;
 import io.raftlog.protocol.v1.ReplicaStatus;
 import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.raft.FailStop;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tls.ClusterAuthority;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,13 +76,6 @@ final class TestCluster implements AutoCloseable {
     private static final FailStop FAIL = (reason, cause) -> {
         throw new AssertionError(reason, cause);
     };
-
-    /** The ports are below the ephemeral range, so that the OS does not reuse the port of a stopped node. */
-    private static final int MIN_PORT = 20_000;
-
-    private static final int PORTS = 10_000;
-    private static final AtomicLong NEXT_PORT =
-            new AtomicLong(ProcessHandle.current().pid() * 500);
 
     /** These producer ids are far above the ids that a cluster allocates. */
     private final AtomicLong nextProducerId = new AtomicLong(1L << 32);
@@ -356,20 +348,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Returns a free port, which stays the same for this listener of the node. */
     int port(String listener, int nodeId) {
-        return ports.computeIfAbsent(listener + nodeId, key -> freePort());
-    }
-
-    private static int freePort() {
-        IOException failure = null;
-        for (int attempt = 0; attempt < PORTS; attempt++) {
-            int port = MIN_PORT + (int) (NEXT_PORT.getAndIncrement() % PORTS);
-            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException inUse) {
-                failure = inUse;
-            }
-        }
-        throw new IllegalStateException("no free port", failure);
+        return ports.computeIfAbsent(listener + nodeId, key -> TestPorts.next());
     }
 
     /** Creates a topic with one partition, and waits until the cluster is stable. */

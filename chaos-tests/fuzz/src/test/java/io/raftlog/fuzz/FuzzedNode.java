@@ -27,11 +27,10 @@ import io.raftlog.protocol.v1.Quota;
 import io.raftlog.protocol.v1.SecurityGrpc;
 import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.raft.FailStop;
+import io.raftlog.tier.TestPorts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,8 +54,6 @@ final class FuzzedNode implements AutoCloseable {
      * replaces it, because the accumulated groups and transactions slow it down.
      */
     private static final int INPUTS_PER_NODE = 10_000;
-    /** Raft ports are below the ephemeral range, so that no outgoing connection takes the port of a stopped node. */
-    private static final int MIN_RAFT_PORT = 31_000;
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(2);
 
@@ -96,7 +93,7 @@ final class FuzzedNode implements AutoCloseable {
 
     /** Returns the settings of a node that founds a cluster on its own and uses a free Raft port. */
     static Map<String, String> settings(Path directory, int nodeId) {
-        String raft = "127.0.0.1:" + freePort();
+        String raft = "127.0.0.1:" + TestPorts.next();
         Map<String, String> settings = new HashMap<>();
         settings.put("cluster.id", CLUSTER_ID);
         settings.put("cluster.nodes", nodeId + "@" + raft);
@@ -118,16 +115,6 @@ final class FuzzedNode implements AutoCloseable {
         settings.put("disk.ballast.bytes", "0");
         settings.put("disk.free.min.bytes", "1048576");
         return settings;
-    }
-
-    private static int freePort() {
-        for (int port = MIN_RAFT_PORT + (int) (ProcessHandle.current().pid() % 1_000); ; port++) {
-            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException inUse) {
-                // Try the next port.
-            }
-        }
     }
 
     private static ManagedChannel connect(Node node) {

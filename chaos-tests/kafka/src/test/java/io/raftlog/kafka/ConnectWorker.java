@@ -3,6 +3,7 @@ package io.raftlog.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.tier.TestPorts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -14,7 +15,7 @@ import java.util.Map;
 
 /** The Connect worker of {@code docs/kafka.md}, with exactly-once support for sources. Only one can run at a time. */
 final class ConnectWorker {
-    private static final String LISTENER = "http://127.0.0.1:22741";
+    private static final String LISTENER = "http://127.0.0.1:" + TestPorts.next();
 
     private ConnectWorker() {}
 

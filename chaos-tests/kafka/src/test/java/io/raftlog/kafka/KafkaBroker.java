@@ -3,20 +3,18 @@ package io.raftlog.kafka;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.common.JavaProgram;
+import io.raftlog.tier.TestPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.concurrent.ThreadLocalRandom;
 import kafka.Kafka;
 import kafka.tools.StorageTool;
 import org.apache.kafka.common.Uuid;
@@ -43,10 +41,9 @@ public final class KafkaBroker implements AutoCloseable {
      */
     public KafkaBroker(Path directory, Map<String, String> overrides) throws IOException {
         this.directory = Files.createDirectories(directory);
-        List<Integer> ports = freePorts(3);
-        this.port = ports.get(0);
-        this.saslPort = ports.get(2);
-        String controller = "127.0.0.1:" + ports.get(1);
+        this.port = TestPorts.next();
+        this.saslPort = TestPorts.next();
+        String controller = "127.0.0.1:" + TestPorts.next();
         String sasl = overrides.containsKey("sasl.enabled.mechanisms") ? ",SASL_PLAINTEXT://" + saslAddress() : "";
         var config = new Properties();
         config.put("process.roles", "broker,controller");
@@ -84,19 +81,6 @@ public final class KafkaBroker implements AutoCloseable {
                 .ifPresent(
                         test -> test.onExit().thenRun(() -> Runtime.getRuntime().halt(1)));
         Kafka.main(arguments);
-    }
-
-    /** Finds free ports below the ephemeral range, so that no outgoing connection takes one during a restart. */
-    private static List<Integer> freePorts(int count) {
-        List<Integer> ports = new ArrayList<>();
-        for (int next = ThreadLocalRandom.current().nextInt(26_000, 30_000); ports.size() < count; next++) {
-            try (var socket = new ServerSocket(next, 1, InetAddress.getLoopbackAddress())) {
-                ports.add(socket.getLocalPort());
-            } catch (IOException inUse) {
-                // The port is in use. Try the next one.
-            }
-        }
-        return ports;
     }
 
     /** The broker's address, for {@code bootstrap.servers}. */

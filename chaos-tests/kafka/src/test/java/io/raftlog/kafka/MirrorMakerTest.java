@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,7 +36,7 @@ class MirrorMakerTest {
     void recordsSettingsAndTheOffsetsOfGroupsArriveInTheOtherCluster(ClusterControl cluster, @TempDir Path folder)
             throws Exception {
         LocalCluster other = LocalCluster.create(
-                folder.resolve("new"), LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(22_701));
+                folder.resolve("new"), LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(TestPorts.nextCluster()));
         KafkaClients from = new KafkaClients(cluster.kafkaServers());
         List<String> visits = IntStream.range(0, 300).mapToObj(i -> "/" + i).toList();
         try (Admin admin = from.admin();

@@ -14,13 +14,13 @@ import io.raftlog.client.Tls;
 import io.raftlog.common.JavaProgram;
 import io.raftlog.model.Acl;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tools.cli.Main;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -147,9 +147,7 @@ class OtherClientsLoginTest {
                 "https://127.0.0.1:" + issuer.getAddress().getPort() + "/",
                 "oidc.ca",
                 folder.resolve("ca.pem").toString()));
-        try (var free = new ServerSocket(0)) {
-            settings.put("cluster.nodes", "1@127.0.0.1:" + free.getLocalPort());
-        }
+        settings.put("cluster.nodes", "1@127.0.0.1:" + TestPorts.next());
         return settings;
     }
 

@@ -21,6 +21,7 @@ import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
 import io.raftlog.model.Acl;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalKeys;
 import java.nio.file.Files;
@@ -152,7 +153,10 @@ class SecuredProgramsTest {
         }
         LocalCluster other = LocalCluster.create(
                 folder.resolve("new"),
-                LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(22_701).withSecure(true));
+                LocalCluster.Layout.DEFAULT
+                        .withNodes(1)
+                        .withFirstPort(TestPorts.nextCluster())
+                        .withSecure(true));
         try {
             other.start();
             try (RaftlogClient client = RaftlogClient.connect(other.clientConfig())) {

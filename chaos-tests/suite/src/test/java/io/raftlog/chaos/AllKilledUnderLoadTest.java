@@ -9,6 +9,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +47,8 @@ class AllKilledUnderLoadTest {
 
     @BeforeAll
     static void startCluster() {
-        cluster = LocalCluster.create(directory.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(21_421));
+        cluster = LocalCluster.create(
+                directory.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()));
         cluster.start();
     }
 

@@ -13,6 +13,7 @@ import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.backup.Backup;
 import io.raftlog.tools.backup.Restore;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -57,7 +58,7 @@ class BackupUnderLoadTest {
         Map<TopicPartition, Map<Long, String>> before = new HashMap<>();
         Map<TopicPartition, Long> committedBefore;
         Map<Long, String> compacted;
-        try (LocalCluster source = started("source", 24_101);
+        try (LocalCluster source = started("source");
                 RaftlogClient client = RaftlogClient.connect(source.bootstrapServers())) {
             client.admin()
                     .createTopic(NewTopic.of(WRITTEN).withPartitions(PARTITIONS))
@@ -86,7 +87,7 @@ class BackupUnderLoadTest {
             reader.join();
         }
 
-        try (LocalCluster target = started("target", 24_301);
+        try (LocalCluster target = started("target");
                 RaftlogClient client = RaftlogClient.connect(target.bootstrapServers())) {
             target.kill(3);
             Restore restore = new Restore(client, folder.resolve("backups"), Restore.Options.DEFAULT);
@@ -119,9 +120,9 @@ class BackupUnderLoadTest {
                         .isPresent());
     }
 
-    private LocalCluster started(String name, int port) {
-        LocalCluster cluster =
-                LocalCluster.create(folder.resolve(name), LocalCluster.Layout.DEFAULT.withFirstPort(port));
+    private LocalCluster started(String name) {
+        LocalCluster cluster = LocalCluster.create(
+                folder.resolve(name), LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()));
         cluster.start();
         return cluster;
     }

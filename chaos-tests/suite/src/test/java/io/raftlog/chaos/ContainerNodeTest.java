@@ -10,6 +10,7 @@ import io.raftlog.fault.ClockJump;
 import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.Testbed;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,10 +38,10 @@ import org.junit.jupiter.api.io.TempDir;
 @LongRunning("a node whose clock jumps, which needs a C compiler")
 class ContainerNodeTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
-    private static final int FIRST_PORT = 25_701;
-    private static final String SECOND_LISTENER = "127.0.0.1:25711";
-    private static final String THIRD_LISTENER = "127.0.0.1:25712";
-    private static final String CLOSED_PORT = "127.0.0.1:25713";
+    private static final int FIRST_PORT = TestPorts.nextCluster();
+    private static final String SECOND_LISTENER = "127.0.0.1:" + TestPorts.next();
+    private static final String THIRD_LISTENER = "127.0.0.1:" + TestPorts.next();
+    private static final String CLOSED_PORT = "127.0.0.1:" + TestPorts.next();
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private static Path folder;

@@ -14,6 +14,7 @@ import io.raftlog.fault.IsolatedRack;
 import io.raftlog.fault.Testbed;
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.proxy.LinkCondition;
 import io.raftlog.tools.proxy.LinkState;
@@ -58,7 +59,7 @@ class DataCentresTest {
                 LocalCluster.Layout.DEFAULT
                         .withNodes(5)
                         .withRacks(3)
-                        .withFirstPort(23_301)
+                        .withFirstPort(TestPorts.nextCluster())
                         .withLocations(cables.locations()));
         try (Testbed testbed = Testbed.withCables(cluster, 1, cables)) {
             separateRacks(testbed, ALL, ROUND_TRIP);

@@ -15,6 +15,7 @@ import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.common.JavaProgram;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,7 +59,7 @@ class ExactlyOnceTest {
         LocalCluster cluster = LocalCluster.create(
                 directory.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT
-                        .withFirstPort(21_641)
+                        .withFirstPort(TestPorts.nextCluster())
                         .withConfig(Map.of("group.session.timeout.ms", "2000")));
         try (RaftlogClient client = started(cluster)) {
             for (String topic : List.of(SummingMember.NUMBERS, SummingMember.SUMS)) {

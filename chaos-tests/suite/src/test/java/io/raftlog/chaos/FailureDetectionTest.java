@@ -17,6 +17,7 @@ import io.raftlog.client.admin.TopicDescription;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,7 +52,8 @@ class FailureDetectionTest {
 
     @BeforeEach
     void startCluster(TestInfo test) throws Exception {
-        cluster = LocalCluster.create(directory.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(21_701));
+        cluster = LocalCluster.create(
+                directory.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()));
         cluster.start();
         client = RaftlogClient.connect(cluster.bootstrapServers());
         topic = test.getTestMethod().orElseThrow().getName();

@@ -14,6 +14,7 @@ import io.raftlog.fault.hostile.Victim;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
 import java.io.DataInputStream;
@@ -96,7 +97,7 @@ class FullHeapTest {
                 folder,
                 LocalCluster.Layout.DEFAULT
                         .withNodes(1)
-                        .withFirstPort(25_601)
+                        .withFirstPort(TestPorts.nextCluster())
                         .withConfig(Map.of("group.session.timeout.ms", "600000")));
         cluster.start();
         Victim victim = Victim.of(cluster, 1, "hostile", Victim.PARTITIONS);

@@ -14,6 +14,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,7 +60,7 @@ class GroupChaosTest {
         cluster = LocalCluster.create(
                 directory.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT
-                        .withFirstPort(21_441)
+                        .withFirstPort(TestPorts.nextCluster())
                         .withConfig(Map.of("group.session.timeout.ms", "5000")));
         cluster.start();
     }

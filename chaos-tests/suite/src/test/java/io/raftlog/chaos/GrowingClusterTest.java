@@ -13,6 +13,7 @@ import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.PlacementDescription.Member;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +50,7 @@ class GrowingClusterTest {
                 folder,
                 LocalCluster.Layout.DEFAULT
                         .withRacks(RACKS)
-                        .withFirstPort(24_301)
+                        .withFirstPort(TestPorts.nextCluster())
                         .withConfig(Map.of("auto.balance.delay.ms", "5000")));
         cluster.start();
         try (var load = new SteadyLoad(cluster);

@@ -14,6 +14,7 @@ import io.raftlog.fault.system.DutyCycle;
 import io.raftlog.model.PartitionId;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
@@ -63,7 +64,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class HostileNodeTest {
     private static final long SEED = Long.getLong("raftlog.seed", System.nanoTime());
     private static final LocalCluster.Layout LAYOUT =
-            LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(25_401);
+            LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(TestPorts.nextCluster());
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private static Path folder;

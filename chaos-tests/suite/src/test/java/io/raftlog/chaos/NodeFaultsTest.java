@@ -15,6 +15,7 @@ import io.raftlog.client.error.RaftlogException;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,7 +57,7 @@ class NodeFaultsTest {
         cluster = LocalCluster.create(
                 directory.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT
-                        .withFirstPort(21_401)
+                        .withFirstPort(TestPorts.nextCluster())
                         .withConfig(Map.of("leader.balance.interval.ms", "100")));
         cluster.start();
     }

@@ -9,6 +9,7 @@ import io.raftlog.fault.Testbed;
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.report.VerifyResult;
 import io.raftlog.verify.ClientLibrary;
@@ -38,7 +39,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow("a cluster for each scenario")
 class ScenarioTest {
     private static final long SEED = Long.getLong("raftlog.seed", System.nanoTime());
-    private static final LocalCluster.Layout LAYOUT = LocalCluster.Layout.DEFAULT.withFirstPort(22_801);
+    private static final LocalCluster.Layout LAYOUT =
+            LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster());
     private static final Duration WORK = Duration.ofSeconds(12);
     private static final int ACKS_BEFORE = 100;
 

@@ -12,6 +12,7 @@ import io.raftlog.client.admin.Security;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.verify.WorkloadUser;
 import java.nio.file.Path;
@@ -39,7 +40,8 @@ class SecuringUnderLoadTest {
 
     @Test
     void noWriteFailsAndNoneIsLost() throws Exception {
-        LocalCluster cluster = LocalCluster.create(folder, LocalCluster.Layout.DEFAULT.withFirstPort(23_701));
+        LocalCluster cluster =
+                LocalCluster.create(folder, LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()));
         cluster.start();
         try (var load = new SteadyLoad(cluster)) {
             secure(cluster, load);

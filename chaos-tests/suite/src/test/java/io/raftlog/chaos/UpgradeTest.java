@@ -10,6 +10,7 @@ import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.Testbed;
 import io.raftlog.format.Format;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
 import io.raftlog.tools.cluster.NodeClassPath;
@@ -56,8 +57,8 @@ class UpgradeTest {
     @Test
     void anUpgradeCanBeRolledBackUntilTheLevelIsRaised() throws Exception {
         Path next = nextVersionDistribution(folder.resolve("next"));
-        LocalCluster cluster =
-                LocalCluster.create(folder.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(22_951));
+        LocalCluster cluster = LocalCluster.create(
+                folder.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()));
         try (Testbed testbed = Testbed.of(cluster, SEED)) {
             testbed.setOtherVersion(next);
             cluster.start();

@@ -18,6 +18,7 @@ import io.raftlog.fault.Testbed;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,7 +64,7 @@ class WrongClocksTest {
         LocalCluster cluster = LocalCluster.create(
                 folder.resolve("cluster"),
                 LocalCluster.Layout.DEFAULT
-                        .withFirstPort(23_201)
+                        .withFirstPort(TestPorts.nextCluster())
                         .withConfig(Map.of("retention.check.interval.ms", "100")));
         testbed = Testbed.of(cluster, 1);
         testbed.installClocks();

@@ -7,6 +7,7 @@ import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.fault.disk.LoopDisk;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
 import io.raftlog.tools.report.DemoVerdict;
@@ -35,11 +36,13 @@ final class DiskCluster implements AutoCloseable {
     private final Map<Integer, LoopDisk> disks = new TreeMap<>();
     private final Path folder;
 
-    DiskCluster(Path folder, int firstPort, Map<String, String> config) {
+    DiskCluster(Path folder, Map<String, String> config) {
         this.folder = folder;
         this.nodes = LocalCluster.create(
                 folder.resolve("cluster"),
-                LocalCluster.Layout.DEFAULT.withFirstPort(firstPort).withConfig(config));
+                LocalCluster.Layout.DEFAULT
+                        .withFirstPort(TestPorts.nextCluster())
+                        .withConfig(config));
     }
 
     /** Creates a loop device for the node's data directory. Must be called before the node's first start. */

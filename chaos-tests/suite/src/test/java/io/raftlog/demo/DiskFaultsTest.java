@@ -46,7 +46,7 @@ class DiskFaultsTest {
         assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no loop devices: " + LoopDisk.unavailable());
         // Set the free space limit to its minimum, so that the node really runs out of space before it rejects writes.
         Map<String, String> config = Map.of("disk.free.min.bytes", "1", "segment.bytes", "1048576");
-        try (DiskCluster cluster = new DiskCluster(folder, 22_501, config)) {
+        try (DiskCluster cluster = new DiskCluster(folder, config)) {
             LoopDisk disk = cluster.giveDisk(FAULTY_NODE, 128 * MIB);
             cluster.start();
             try (DiskCluster.Writing writing = cluster.new Writing("orders", RECORDS)) {
@@ -92,7 +92,7 @@ class DiskFaultsTest {
         // space.
         Map<String, String> config =
                 Map.of("disk.free.min.bytes", Long.toString(64 * MIB), "leader.balance.interval.ms", "100");
-        try (DiskCluster cluster = new DiskCluster(folder, 22_601, config)) {
+        try (DiskCluster cluster = new DiskCluster(folder, config)) {
             LoopDisk disk = cluster.giveDisk(FAULTY_NODE, 256 * MIB);
             cluster.start();
             try (DiskCluster.Writing writing = cluster.new Writing("orders", RECORDS)) {
@@ -120,7 +120,7 @@ class DiskFaultsTest {
         assumeTrue(
                 SystemCallFault.unavailable().isEmpty(),
                 () -> "cannot inject faults: " + SystemCallFault.unavailable());
-        try (DiskCluster cluster = new DiskCluster(folder, 22_701, Map.of())) {
+        try (DiskCluster cluster = new DiskCluster(folder, Map.of())) {
             cluster.start();
             try (DiskCluster.Writing writing = cluster.new Writing("orders", RECORDS)) {
                 writing.awaitAcknowledged(RECORDS / 10);

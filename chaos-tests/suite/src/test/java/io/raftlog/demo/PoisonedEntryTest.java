@@ -12,6 +12,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.FailStop;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
@@ -46,7 +47,9 @@ class PoisonedEntryTest {
     void startCluster() {
         cluster = LocalCluster.create(
                 directory.resolve("cluster"),
-                LocalCluster.Layout.DEFAULT.withFirstPort(22_901).withConfig(Map.of("disk.ballast.bytes", "0")));
+                LocalCluster.Layout.DEFAULT
+                        .withFirstPort(TestPorts.nextCluster())
+                        .withConfig(Map.of("disk.ballast.bytes", "0")));
         cluster.start();
     }
 

@@ -38,7 +38,7 @@ class PowerCutTest {
         assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no loop devices: " + LoopDisk.unavailable());
         Random random = new Random(SEED);
         List<DiskCluster.Writing> written = new ArrayList<>();
-        try (DiskCluster cluster = new DiskCluster(folder, 22_401, Map.of("segment.bytes", "1048576"))) {
+        try (DiskCluster cluster = new DiskCluster(folder, Map.of("segment.bytes", "1048576"))) {
             for (int node = 1; node <= 3; node++) {
                 cluster.giveDisk(node, DISK_BYTES);
             }

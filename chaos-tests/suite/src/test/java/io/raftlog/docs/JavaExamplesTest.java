@@ -12,6 +12,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.error.OutcomeUnknownException;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,7 +47,7 @@ class JavaExamplesTest {
     static void start() {
         cluster = LocalCluster.create(
                 folder.resolve("cluster"),
-                LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(22_401));
+                LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(TestPorts.nextCluster()));
         cluster.start();
         client = RaftlogClient.connect(cluster.clientConfig());
         for (String topic : List.of("orders", "orders.dead", "invoices")) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,6 +45,7 @@ class ReadmeTest {
     @ValueSource(strings = {"README.md", "docs/tour.md", "docs/security.md"})
     void theCommandsPrintTheDocumentedOutput(String page) throws Exception {
         Shell shell = new Shell(folder);
+        int firstPort = TestPorts.nextCluster();
         // The README produces the lines of these modules' sources.
         for (String module : List.of("partition-manager", "raft-log", "tools")) {
             Files.createSymbolicLink(
@@ -53,7 +55,7 @@ class ReadmeTest {
         try {
             for (ReadmeBlocks.Typed typed : ReadmeBlocks.shell(page)) {
                 // Avoid the default ports, on which the developer may be running a local cluster.
-                String line = typed.command().replace("local start", "local start --first-port 22501");
+                String line = typed.command().replace("local start", "local start --first-port " + firstPort);
                 String first = Printed.shape(shell.run(line));
                 String shown = Printed.shape(typed.printed());
                 if (!first.equals(shown) && isReadOnly(line)) {

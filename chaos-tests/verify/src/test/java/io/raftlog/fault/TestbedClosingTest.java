@@ -9,6 +9,7 @@ import io.raftlog.fault.disk.LoopDisk;
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.fault.system.SystemTool;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
 import java.nio.channels.FileChannel;
@@ -33,7 +34,10 @@ class TestbedClosingTest {
                 requireNonNull(cables.locations().get(1)).networkNamespace().orElseThrow();
         LocalCluster cluster = LocalCluster.create(
                 folder.resolve("cluster"),
-                LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(21_600).withLocations(cables.locations()));
+                LocalCluster.Layout.DEFAULT
+                        .withNodes(1)
+                        .withFirstPort(TestPorts.nextCluster())
+                        .withLocations(cables.locations()));
         Testbed testbed = Testbed.withDisks(cluster, 7, folder.resolve("disks"), cables);
         assertThat(SystemTool.run("ip", "netns", "list")).contains(namespace);
         assertThat(mounts()).contains(folder.toString());

@@ -6,6 +6,7 @@ import io.raftlog.broker.Node;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.report.VerifyResult;
 import io.raftlog.verify.kafka.KafkaLibrary;
 import java.nio.file.Path;
@@ -19,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the workloads of Kafka's client against a node in this JVM, so that mutants can be applied to the node. */
 @LongRunning("the detector of two mutants; in CI, ScenarioTest runs the same workloads on three nodes")
 class KafkaWorkloadsTest {
-    private static final String RAFT = "127.0.0.1:22381";
-    private static final String KAFKA = "127.0.0.1:22382";
+    private static final String RAFT = "127.0.0.1:" + TestPorts.next();
+    private static final String KAFKA = "127.0.0.1:" + TestPorts.next();
 
     /** Each workload must complete a round before the restart. On a busy machine that takes more than 10 s. */
     private static final Duration WORK = Duration.ofSeconds(30);

@@ -1,6 +1,7 @@
 package io.raftlog.kafka.oracle;
 
 import io.raftlog.kafka.KafkaBroker;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -110,7 +111,7 @@ abstract class Broker implements AutoCloseable {
                 directory,
                 LocalCluster.Layout.DEFAULT
                         .withNodes(1)
-                        .withFirstPort(25_000 + (int) (ProcessHandle.current().pid() % 90) * 10)
+                        .withFirstPort(TestPorts.nextCluster())
                         .withConfig(Map.of("default.partitions", "1", "group.initial.rebalance.delay.ms", "0")));
     }
 

@@ -6,6 +6,7 @@ import io.raftlog.chaos.bench.FailoverResult.Spread;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.verify.ClientLibrary;
 import io.raftlog.verify.ConsumerRacks;
@@ -50,7 +51,7 @@ class ClusterBench {
     @BeforeEach
     void startCluster() {
         LocalCluster.Layout layout = LocalCluster.Layout.DEFAULT
-                .withFirstPort(23_301)
+                .withFirstPort(TestPorts.nextCluster())
                 .withSecure(SECURE)
                 .withConfig(Map.of("leader.balance.interval.ms", "100"));
         cluster = LocalCluster.create(directory.resolve("cluster"), layout);

@@ -14,6 +14,7 @@ import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow("three nodes in network namespaces, which need root")
 @Timeout(value = 4, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MachineOffTest {
-    private static final int FIRST_PORT = 25_001;
+    private static final int FIRST_PORT = TestPorts.nextCluster();
     private static final int RECORDS = 200;
     /**
      * The request timeout. It must be below the default connect timeout of 30 s, so that a client that waits for that

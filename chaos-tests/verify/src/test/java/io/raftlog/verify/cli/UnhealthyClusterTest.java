@@ -9,6 +9,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,7 +33,8 @@ class UnhealthyClusterTest {
 
     @BeforeAll
     static void startAndKill() {
-        cluster = LocalCluster.create(folder.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(22_081));
+        cluster = LocalCluster.create(
+                folder.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()));
         cluster.start();
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
             client.admin()

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
 import java.nio.file.Path;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests {@code raftlog verify -b}, which runs only the clients and injects no faults into the given cluster. */
 @Slow("verifies a cluster for ten seconds")
 class VerifyExternalClusterTest {
-    private static final int FIRST_PORT = 22_021;
+    private static final int FIRST_PORT = TestPorts.nextCluster();
 
     @TempDir
     private static Path folder;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.fault.Testbed;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.report.VerifyResult;
 import io.raftlog.verify.Verification;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks that a run fails if a node logs a broken invariant, even though the clients saw no anomaly. */
 @Slow("a complete verification of one node process")
 class VerifyNodeLogsTest {
-    private static final int FIRST_PORT = 22_041;
+    private static final int FIRST_PORT = TestPorts.nextCluster();
     private static final String DEFECT =
             "2026-11-21T03:41:36.000Z WARN  [x] a.B: it failed\njava.lang.IllegalStateException: 7 after 9\n";
     private static final String EXPLAINED = """

@@ -9,6 +9,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.backup.Backup;
 import io.raftlog.tools.cli.output.Json;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -46,8 +47,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests backing up, deleting and restoring topics on a single-node cluster. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Slow("starts a node process")
 class BackupCommandsTest {
-    private static final int FIRST_PORT = 22_101;
+    private static final int FIRST_PORT = TestPorts.nextCluster();
     private static final String SESSION_TIMEOUT = "consumer.session.timeout.ms";
 
     @TempDir
@@ -137,7 +139,6 @@ class BackupCommandsTest {
         run("topic", "delete", "salaries", "--yes");
     }
 
-    @Slow("writes and restores 15 MB")
     @Test
     void largeBatchesInTheTopicsCodecAreRestored() throws IOException {
         run("topic", "create", "scans", "-p", "1", "-c", "compression.type=lz4", "-c", "max.message.bytes=50000000");
@@ -158,7 +159,6 @@ class BackupCommandsTest {
                 .isTrue();
     }
 
-    @Slow("creates three topics twice, and joins a group seven times")
     @Test
     void refusedTopicsDoNotStopTheOthersAndAreRestoredWithAnotherNameOrSetting() throws IOException {
         List<String> topics = List.of("named", "plain", "tuned");
@@ -191,7 +191,6 @@ class BackupCommandsTest {
         }
     }
 
-    @Slow("creates two topics twice")
     @Test
     void anInvalidBatchStopsOnlyItsPartitionAndIsSkippedOnRequest() throws IOException {
         run("topic", "create", "broken", "-p", "1");
@@ -219,7 +218,6 @@ class BackupCommandsTest {
                 .contains("\"offset\":0", "\"offset\":2");
     }
 
-    @Slow("joins three groups, and restores twice")
     @Test
     void settingsOfGroupsAreRestoredUnlessTheGroupHasSome() throws Exception {
         run("topic", "create", "timed", "-p", "1");

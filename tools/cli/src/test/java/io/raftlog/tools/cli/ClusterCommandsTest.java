@@ -9,6 +9,7 @@ import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -31,8 +32,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** End-to-end tests of commands on a single-node cluster. They check output, exit codes and effects. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Slow("starts a node process")
 class ClusterCommandsTest {
-    private static final int FIRST_PORT = 22_061;
+    private static final int FIRST_PORT = TestPorts.nextCluster();
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final Duration POLL = Duration.ofMillis(100);
 
@@ -120,7 +122,6 @@ class ClusterCommandsTest {
                 .containsPattern("records were read and sent before the error");
     }
 
-    @Slow("starts another JVM")
     @Test
     void anIdleConsumeExitsOnABrokenPipe() throws Exception {
         create("watched", 1);

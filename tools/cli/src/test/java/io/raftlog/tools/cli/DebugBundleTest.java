@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ class DebugBundleTest {
     @Test
     void aBundleHasWhatIsAvailableAndListsTheRest() throws IOException {
         LocalCluster cluster = LocalCluster.create(
-                folder.resolve("c"), LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(22_141));
+                folder.resolve("c"), LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(TestPorts.nextCluster()));
         try {
             cluster.start();
             Map<String, String> local = Map.of("RAFTLOG_DATA", "c");

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cli.output.Json;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.InputStream;
@@ -44,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow("runs about a hundred commands")
 @Timeout(value = 3, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class KafkaClientsDataTest {
-    private static final int FIRST_PORT = 22_161;
+    private static final int FIRST_PORT = TestPorts.nextCluster();
     private static final Duration DEADLINE = Duration.ofMinutes(1);
     private static final String FORGED = "\n2030-01-01T00:00:00.000Z ERROR [main] forged: ";
     private static final String HOSTILE = "a/b 'c'\u001b[2J\u009b\u202e\r" + FORGED + "%s{}";

@@ -2,6 +2,7 @@ package io.raftlog.tools.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
@@ -115,7 +116,8 @@ class MainTest {
     @ParameterizedTest
     @ValueSource(strings = {"topic delete orders --yes", "topic list", "produce orders", "bench produce"})
     void aStoppedLocalClusterIsReportedAsUnavailable(String command, @TempDir Path folder) {
-        String clusterId = LocalCluster.create(folder.resolve("c"), LocalCluster.Layout.DEFAULT.withFirstPort(22_000))
+        String clusterId = LocalCluster.create(
+                        folder.resolve("c"), LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()))
                 .clusterId();
         TestStdio here = TestStdio.create(folder, Map.of("RAFTLOG_DATA", "c"), "");
 
@@ -150,7 +152,7 @@ class MainTest {
 
     @Test
     void destroyingNeedsToBeConfirmed(@TempDir Path folder) {
-        LocalCluster.create(folder.resolve("c"), LocalCluster.Layout.DEFAULT.withFirstPort(22_000));
+        LocalCluster.create(folder.resolve("c"), LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()));
         TestStdio here = TestStdio.create(folder, Map.of("RAFTLOG_DATA", "c"), "");
 
         assertThat(here.run("local", "destroy")).isEqualTo(2);

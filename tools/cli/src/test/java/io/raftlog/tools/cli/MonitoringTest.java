@@ -13,6 +13,7 @@ import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.io.InputStream;
@@ -38,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Slow("starts three nodes, and waits until Prometheus has seen them change")
 class MonitoringTest {
-    private static final int FIRST_PORT = 22_081;
+    private static final int FIRST_PORT = TestPorts.nextCluster();
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final String CODE = "RL-4010";
 

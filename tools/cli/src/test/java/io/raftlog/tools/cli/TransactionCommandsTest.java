@@ -17,6 +17,7 @@ import io.raftlog.protocol.v1.BeginTransactionRequest;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.TransactionsGrpc;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Listing, describing and aborting hanging transactions. */
 class TransactionCommandsTest {
-    private static final int FIRST_PORT = 22_121;
+    private static final int FIRST_PORT = TestPorts.nextCluster();
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     @TempDir

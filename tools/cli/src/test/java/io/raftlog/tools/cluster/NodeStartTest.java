@@ -9,6 +9,7 @@ import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.NodeChange;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,12 +30,13 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests failing starts of real nodes. The test is in this module because a node runs the {@code raftlog} command. */
 class NodeStartTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final int CONTESTED_PORT = 21_200;
-    private static final LocalCluster.Layout LAYOUT = LocalCluster.Layout.DEFAULT.withFirstPort(21_100);
+    private static final LocalCluster.Layout LAYOUT =
+            LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster());
 
     @TempDir
     private Path folder;
 
+    private final int contestedPort = TestPorts.nextCluster();
     private final CyclicBarrier bothCreated = new CyclicBarrier(2);
 
     @Test
@@ -73,7 +75,7 @@ class NodeStartTest {
     void aNodeOfAnotherClusterDoesNotCountAsReady() {
         LocalCluster others = LocalCluster.create(
                 folder.resolve("others"),
-                LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(21_500));
+                LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(TestPorts.nextCluster()));
         try {
             others.start();
             ClusterDirectory directory = new ClusterDirectory(others.root());
@@ -128,8 +130,8 @@ class NodeStartTest {
         ExecutorService threads = Executors.newFixedThreadPool(2);
         List<LocalCluster> clusters = new ArrayList<>();
         try {
-            Future<LocalCluster> one = threads.submit(starting("one", 21_300));
-            Future<LocalCluster> other = threads.submit(starting("other", 21_400));
+            Future<LocalCluster> one = threads.submit(starting("one", TestPorts.nextCluster()));
+            Future<LocalCluster> other = threads.submit(starting("other", TestPorts.nextCluster()));
             clusters.add(one.get(5, TimeUnit.MINUTES));
             clusters.add(other.get(5, TimeUnit.MINUTES));
 
@@ -155,7 +157,7 @@ class NodeStartTest {
     private Callable<LocalCluster> starting(String name, int retryPort) {
         var attempts = new AtomicInteger();
         return () -> AnyPorts.start(
-                () -> attempts.incrementAndGet() == 1 ? CONTESTED_PORT : retryPort,
+                () -> attempts.incrementAndGet() == 1 ? contestedPort : retryPort,
                 firstPort -> start(folder.resolve(name + firstPort), firstPort));
     }
 
@@ -163,7 +165,7 @@ class NodeStartTest {
         LocalCluster cluster = LocalCluster.create(
                 root, LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(firstPort));
         try {
-            if (firstPort == CONTESTED_PORT) {
+            if (firstPort == contestedPort) {
                 bothCreated.await(1, TimeUnit.MINUTES);
             }
             cluster.start(TIMEOUT, ready -> {});

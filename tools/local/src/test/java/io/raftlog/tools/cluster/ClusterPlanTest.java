@@ -3,6 +3,7 @@ package io.raftlog.tools.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.ClusterState.Member;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -11,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ClusterPlanTest {
-    private static final int FIRST_PORT = 22_000;
+    private static final int FIRST_PORT = TestPorts.nextCluster();
 
     @Test
     void nodesAreNumberedFromOneAndShareNoPort() {

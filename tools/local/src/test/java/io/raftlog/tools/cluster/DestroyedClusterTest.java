@@ -3,6 +3,7 @@ package io.raftlog.tools.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.tier.TestPorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +56,6 @@ class DestroyedClusterTest {
 
     private static LocalCluster create(Path root, int nodes) {
         return LocalCluster.create(
-                root, LocalCluster.Layout.DEFAULT.withNodes(nodes).withFirstPort(21_100));
+                root, LocalCluster.Layout.DEFAULT.withNodes(nodes).withFirstPort(TestPorts.nextCluster()));
     }
 }

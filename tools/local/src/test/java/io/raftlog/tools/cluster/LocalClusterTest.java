@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tier.TestPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -19,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The state and files of a local cluster. No node is started. */
 class LocalClusterTest {
-    private static final LocalCluster.Layout LAYOUT = LocalCluster.Layout.DEFAULT.withFirstPort(21_000);
+    private static final LocalCluster.Layout LAYOUT =
+            LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster());
 
     @TempDir
     Path folder;
@@ -157,18 +159,19 @@ class LocalClusterTest {
         ClusterDirectory directory = new ClusterDirectory(folder);
         ClusterState before = directory.read().orElseThrow();
         String founders = NodeProcess.foundingNodes(before);
+        int otherPort = LAYOUT.firstPort() + 30;
 
-        cluster.reassignPortsIfInUse(21_300);
+        cluster.reassignPortsIfInUse(otherPort);
         assertThat(directory.read()).as("no port was in use").contains(before);
 
         int port = cluster.addresses().get(1).port();
         try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getByName(LocalCluster.HOST))) {
-            cluster.reassignPortsIfInUse(21_300);
+            cluster.reassignPortsIfInUse(otherPort);
         }
 
         ClusterState moved = directory.read().orElseThrow();
         assertThat(moved.nodes()).allSatisfy(node -> {
-            assertThat(List.of(node.port(), node.raftPort())).allMatch(each -> each >= 21_300);
+            assertThat(List.of(node.port(), node.raftPort())).allMatch(each -> each >= otherPort);
             NodeProcess.configure(directory, moved, node);
             assertThat(folder.resolve("node-" + node.id() + "/node.properties"))
                     .content()

@@ -9,13 +9,10 @@ import io.raftlog.client.Credentials;
 import io.raftlog.client.Tls;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tools.console.web.WebServer;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
@@ -29,7 +26,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -38,13 +34,6 @@ import org.awaitility.core.ConditionFactory;
 /** Nodes in this process that enforce security, for tests with the SDK and with commands. Confined to the test's thread. */
 public final class SecuredNodes implements AutoCloseable {
     public static final Duration TIMEOUT = Duration.ofSeconds(60);
-
-    /** The ports are below the ephemeral range, so that the OS does not give one away before its node binds it. */
-    private static final int MIN_PORT = 20_000;
-
-    private static final int PORTS = 10_000;
-    private static final AtomicLong NEXT_PORT =
-            new AtomicLong(ProcessHandle.current().pid() * 500);
 
     public final ClusterAuthority authority = ClusterAuthority.create(Instant.now());
     private final Path folder;
@@ -112,7 +101,7 @@ public final class SecuredNodes implements AutoCloseable {
 
     /** Returns a free loopback address, which stays the same for this listener of the node. */
     public NodeAddress address(String listener, int id) {
-        return new NodeAddress("127.0.0.1", ports.computeIfAbsent(listener + id, key -> freePort()));
+        return new NodeAddress("127.0.0.1", ports.computeIfAbsent(listener + id, key -> TestPorts.next()));
     }
 
     /** A client of node 1's default listener that trusts the cluster's CA, and has no credentials. */
@@ -127,19 +116,6 @@ public final class SecuredNodes implements AutoCloseable {
 
     static KeyStore.PrivateKeyEntry entry(CertifiedKey key) {
         return new KeyStore.PrivateKeyEntry(key.key(), key.chain().toArray(X509Certificate[]::new));
-    }
-
-    private static int freePort() {
-        IOException failure = new IOException();
-        for (int attempt = 0; attempt < PORTS; attempt++) {
-            int port = MIN_PORT + (int) (NEXT_PORT.getAndIncrement() % PORTS);
-            try (var socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException inUse) {
-                failure = inUse;
-            }
-        }
-        throw new UncheckedIOException("no free port", failure);
     }
 
     @Override
