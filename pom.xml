@@ -29,8 +29,6 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <maven.compiler.release>17</maven.compiler.release>
-    <!-- ./raftlog sets this for its own build, which needs no tests and takes half as long without them. -->
-    <skip.test.compile>false</skip.test.compile>
     <skipTests>false</skipTests>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
@@ -72,6 +70,8 @@
     <palantir.version>2.103.0</palantir.version>
     <!-- Modules with heavier tests add to these JVM options. -->
     <surefire.argLine>-Xmx1g</surefire.argLine>
+    <!-- The test classes of a module run in this many JVMs. TestPorts keeps their ports apart. -->
+    <forkCount>2</forkCount>
     <!-- Set by modules that are built after the distribution: their tests start nodes from it. -->
     <surefire.distribution/>
     <!-- The default is the fast tier: it skips @Slow and @LongRunning tests, and gives property tests fewer tries. The
@@ -467,14 +467,6 @@
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.13.0</version>
-          <executions>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <skip>${skip.test.compile}</skip>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
@@ -482,16 +474,17 @@
           <configuration>
             <argLine>${surefire.argLine} ${surefire.compiler}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <!-- What a test prints is in target/surefire-reports. -->
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <systemPropertyVariables>
               <raftlog.tries.percent>${tries.percent}</raftlog.tries.percent>
               <raftlog.seed>${raftlog.seed}</raftlog.seed>
               <raftlog.test.distribution>${surefire.distribution}</raftlog.test.distribution>
             </systemPropertyVariables>
-            <!-- Surefire's default patterns would silently skip *Properties and *Rules. -->
+            <!-- Surefire's default patterns would silently skip *Properties. The profile "lint" runs *Rules. -->
             <includes>
               <include>**/*Test.java</include>
               <include>**/*Properties.java</include>
-              <include>**/*Rules.java</include>
             </includes>
           </configuration>
         </plugin>
@@ -508,91 +501,98 @@
           <artifactId>jacoco-maven-plugin</artifactId>
           <version>0.8.15</version>
         </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.11.0</version>
+          <configuration>
+            <java>
+              <includes>
+                <include>src/main/java/**/*.java</include>
+                <include>src/test/java/**/*.java</include>
+              </includes>
+              <palantirJavaFormat>
+                <version>${palantir.version}</version>
+              </palantirJavaFormat>
+              <removeUnusedImports/>
+              <importOrder/>
+            </java>
+          </configuration>
+          <executions>
+            <execution>
+              <id>format</id>
+              <phase>validate</phase>
+              <goals>
+                <goal>check</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
       </plugins>
     </pluginManagement>
-    <plugins>
-      <plugin>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
-        <executions>
-          <execution>
-            <id>what-we-build-with</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <configuration>
-              <rules>
-                <requireMavenVersion>
-                  <version>[3.8,)</version>
-                </requireMavenVersion>
-                <requireJavaVersion>
-                  <version>[17,)</version>
-                </requireJavaVersion>
-                <requirePluginVersions>
-                  <banSnapshots>false</banSnapshots>
-                </requirePluginVersions>
-                <bannedDependencies>
-                  <message>jqwik stays at 1.9.3, one version of gRPC, Netty, protobuf and Kafka in a process.</message>
-                  <excludes>
-                    <exclude>net.jqwik:*</exclude>
-                    <exclude>io.grpc:*</exclude>
-                    <exclude>com.google.protobuf:protobuf-java</exclude>
-                    <exclude>org.apache.kafka:*</exclude>
-                    <exclude>org.lz4:*</exclude>
-                  </excludes>
-                  <includes>
-                    <include>net.jqwik:*:[1.9.3]</include>
-                    <include>io.grpc:*:[${grpc.version}]</include>
-                    <include>com.google.protobuf:protobuf-java:[${protobuf.version}]</include>
-                    <include>org.apache.kafka:*:[${kafka.version}]</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
-        <configuration>
-          <java>
-            <includes>
-              <include>src/main/java/**/*.java</include>
-              <include>src/test/java/**/*.java</include>
-            </includes>
-            <palantirJavaFormat>
-              <version>${palantir.version}</version>
-            </palantirJavaFormat>
-            <removeUnusedImports/>
-            <importOrder/>
-          </java>
-        </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>validate</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- Runs Error Prone and NullAway, and treats every warning as an error. Active unless -Dquick is given. -->
-      <id>checked</id>
-      <activation>
-        <property>
-          <name>!quick</name>
-        </property>
-      </activation>
+      <!-- "mvn -P lint" runs the static checks: dependencies, format, Error Prone, NullAway and the *Rules classes. A
+           warning is an error. It cleans first, because the compiler checks only what it compiles. -->
+      <id>lint</id>
       <build>
+        <defaultGoal>clean package</defaultGoal>
         <plugins>
+          <plugin>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <version>3.6.2</version>
+            <executions>
+              <execution>
+                <id>what-we-build-with</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireMavenVersion>
+                      <version>[3.8,)</version>
+                    </requireMavenVersion>
+                    <requireJavaVersion>
+                      <version>[17,)</version>
+                    </requireJavaVersion>
+                    <requirePluginVersions>
+                      <banSnapshots>false</banSnapshots>
+                    </requirePluginVersions>
+                    <bannedDependencies>
+                      <message>jqwik stays at 1.9.3, one version of gRPC, Netty, protobuf and Kafka in a process.</message>
+                      <excludes>
+                        <exclude>net.jqwik:*</exclude>
+                        <exclude>io.grpc:*</exclude>
+                        <exclude>com.google.protobuf:protobuf-java</exclude>
+                        <exclude>org.apache.kafka:*</exclude>
+                        <exclude>org.lz4:*</exclude>
+                      </excludes>
+                      <includes>
+                        <include>net.jqwik:*:[1.9.3]</include>
+                        <include>io.grpc:*:[${grpc.version}]</include>
+                        <include>com.google.protobuf:protobuf-java:[${protobuf.version}]</include>
+                        <include>org.apache.kafka:*:[${kafka.version}]</include>
+                      </includes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <includes>
+                <include>**/*Rules.java</include>
+              </includes>
+            </configuration>
+          </plugin>
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
@@ -621,17 +621,38 @@
       </build>
     </profile>
     <profile>
-      <!-- -Dquick compiles without the checks, for a fast edit loop. Build without it before committing. -->
-      <id>quick</id>
+      <!-- The build of ./raftlog. A step that is only skipped would still download its plug-in and the test libraries. -->
+      <id>no-tests</id>
       <activation>
         <property>
-          <name>quick</name>
+          <name>maven.test.skip</name>
+          <value>true</value>
         </property>
       </activation>
-      <properties>
-        <spotless.check.skip>true</spotless.check.skip>
-        <enforcer.skip>true</enforcer.skip>
-      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>default-testCompile</id>
+                  <phase>none</phase>
+                </execution>
+              </executions>
+            </plugin>
+            <plugin>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>default-test</id>
+                  <phase>none</phase>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
     </profile>
     <profile>
       <!-- What CI runs: all tests that are not @LongRunning, with all tries. -->
@@ -646,6 +667,8 @@
       <id>long</id>
       <properties>
         <groups>long</groups>
+        <!-- These tests load the whole machine. -->
+        <forkCount>1</forkCount>
         <raftlog.seed/>
         <excludedGroups/>
         <tries.percent>300</tries.percent>

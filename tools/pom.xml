@@ -12,6 +12,10 @@
   <name>raftlog distribution</name>
   <description>Assembles target/dist: the launcher, the jars of a node in lib, and those of verify in lib/verify.</description>
 
+  <properties>
+    <maven.build.timestamp.format>yyyy-MM-dd'T'HH:mm:ss.SSSX</maven.build.timestamp.format>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.raftlog</groupId>
@@ -68,6 +72,25 @@
               <finalName>dist</finalName>
               <appendAssemblyId>false</appendAssemblyId>
               <attach>false</attach>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- ./raftlog builds if a source is newer than this file. It gets the build's start time, so that a source
+                 that changes during the build counts as newer. -->
+            <id>stamp</id>
+            <phase>package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <touch file="${project.build.directory}/dist/built" datetime="${maven.build.timestamp}" pattern="${maven.build.timestamp.format}"/>
+              </target>
             </configuration>
           </execution>
         </executions>

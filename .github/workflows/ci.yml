@@ -37,5 +37,5 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: mvn -B -ntp -Dquick -DskipTests install
+      - run: mvn -B -ntp -DskipTests install
       - run: .ci/outside/run 3.5.16 4.2.0

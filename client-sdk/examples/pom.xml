@@ -76,7 +76,7 @@
       <id>tests</id>
       <activation>
         <property>
-          <name>!skip.test.compile</name>
+          <name>!maven.test.skip</name>
         </property>
       </activation>
       <dependencies>

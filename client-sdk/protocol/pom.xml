@@ -46,18 +46,6 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <!-- Always compile the test classes, because other modules depend on this module's test jar. -->
-              <skip>false</skip>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
@@ -66,6 +54,8 @@
               <goal>test-jar</goal>
             </goals>
             <configuration>
+              <!-- Other modules resolve this jar even in a build without tests, where it is empty. -->
+              <skip>false</skip>
               <includes>
                 <include>io/raftlog/common/JavaProgram.class</include>
                 <include>io/raftlog/hostile/**</include>

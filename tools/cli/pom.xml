@@ -119,6 +119,28 @@
         </executions>
       </plugin>
       <plugin>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- jte rewrites its output in each build. Each file gets its template's modification time, so that this
+                 module and its dependents are compiled only after a change. -->
+            <id>date-templates</id>
+            <phase>process-sources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <touch>
+                  <fileset dir="src/main/jte"/>
+                  <regexpmapper from="^(.*/|)(\w+)\.jte$" to="target/generated-sources/jte/gg/jte/generated/precompiled/\1Jte\2Generated.java"/>
+                </touch>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- Without a locale, as in a container, Java accepts only ASCII paths. The launcher sets this locale too. -->

@@ -13,6 +13,7 @@
         <exclude>bin/**</exclude>
         <!-- Exclude the class archives and the build stamp that ./raftlog leaves in the distribution. -->
         <exclude>*.jsa</exclude>
+        <exclude>.archives.*/**</exclude>
         <exclude>built</exclude>
       </excludes>
       <fileMode>0644</fileMode>

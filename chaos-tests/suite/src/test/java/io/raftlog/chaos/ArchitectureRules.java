@@ -94,11 +94,6 @@ class ArchitectureRules {
     private static final Set<String> SEGMENTS =
             Set.of("Segment", "SegmentFiles", "SegmentIndexes", "SealedSegment", "BatchCursor", "BatchReader");
 
-    private static final JavaClasses PRODUCTION = new ClassFileImporter()
-            .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-            .withImportOption(NO_TEST_JARS)
-            .importPackages("io.raftlog");
-
     /**
      * The production classes and the chaos tests. The module diagram shows the chaos tests as a module of their own.
      */
@@ -107,6 +102,9 @@ class ArchitectureRules {
                     || location.contains("/io/raftlog/chaos/"))
             .withImportOption(NO_TEST_JARS)
             .importPackages("io.raftlog");
+
+    private static final JavaClasses PRODUCTION =
+            PRODUCTION_AND_CHAOS.that(JavaClass.Predicates.resideOutsideOfPackage("io.raftlog.chaos.."));
 
     @Test
     void onlyTheRaftPackageImportsRatis() {

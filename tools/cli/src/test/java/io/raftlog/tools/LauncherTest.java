@@ -27,6 +27,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the two launcher scripts, with stubs for java and mvn. */
 class LauncherTest {
+    /** What Maven leaves in a clone. */
+    private static final String BUILD =
+            "mkdir -p tools/target/dist/bin; cp stub tools/target/dist/bin/raftlog; touch tools/target/dist/built";
+
     private static final Path TOOLS = Path.of("..").toAbsolutePath().normalize();
     private static final int DO_NOT_RESTART = ExitCode.DO_NOT_RESTART.number();
 
@@ -250,8 +254,7 @@ class LauncherTest {
 
     @Test
     void aCloneIsBuiltOnFirstUseAndAgainOnlyWhenASourceIsNewer() throws Exception {
-        Path clone =
-                layOutClone("mkdir -p tools/target/dist/bin; cp stub tools/target/dist/bin/raftlog; echo x >>builds");
+        Path clone = layOutClone(BUILD + "; echo x >>builds");
 
         Run first = run(clone.resolve("raftlog"), "one");
         Run second = run(clone.resolve("raftlog"), "two");
@@ -275,8 +278,29 @@ class LauncherTest {
     }
 
     @Test
+    void classArchivesAreDumpedAfterTheFirstCommand() throws Exception {
+        Path clone = layOutClone(BUILD);
+        // The command records its process id, and the dump reports whether that process still runs.
+        script(clone.resolve("stub"), """
+                [ "$1" = --dump-class-archives ] || { echo $$ >"$0.pid"; exit; }
+                kill -0 "$(cat "$0.pid")" 2>/dev/null || echo "the command has ended"
+                """);
+        Path log = clone.resolve("tools/target/class-archives.log");
+
+        run(clone.resolve("raftlog"), "one");
+
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(log).hasContent("the command has ended"));
+
+        Files.writeString(log, "the first dump");
+        run(clone.resolve("raftlog"), "two");
+
+        assertThat(log).hasContent("the first dump");
+    }
+
+    @Test
     void aCloneRunsFromAnywhereAndThroughALink() throws Exception {
-        layOutClone("mkdir -p tools/target/dist/bin; cp stub tools/target/dist/bin/raftlog");
+        layOutClone(BUILD);
         Path link = Files.createSymbolicLink(folder.resolve("rl"), Path.of("a clone/raftlog"));
 
         assertThat(run(link, "linked").out()).isEqualTo("ran linked\n");
@@ -297,7 +321,7 @@ class LauncherTest {
     @Test
     @Timeout(60)
     void aConcurrentBuildIsAwaited() throws Exception {
-        Path clone = layOutClone("mkdir -p tools/target/dist/bin; cp stub tools/target/dist/bin/raftlog");
+        Path clone = layOutClone(BUILD);
         Path lock = Files.createDirectories(clone.resolve("tools/target/raftlog-build.lock"));
         Process builder = new ProcessBuilder("sleep", "60").start();
         Files.writeString(lock.resolve("pid"), builder.pid() + "\n");
@@ -321,7 +345,7 @@ class LauncherTest {
     @Test
     @Timeout(60)
     void aReadOnlyCloneRunsTheOldBuildWithAWarning() throws Exception {
-        Path clone = layOutClone("mkdir -p tools/target/dist/bin; cp stub tools/target/dist/bin/raftlog");
+        Path clone = layOutClone(BUILD);
         run(clone.resolve("raftlog"), "one");
         touch(clone.resolve("tools/src/main/A.java"));
         makeReadOnly();
@@ -373,7 +397,7 @@ class LauncherTest {
         Files.writeString(clone.resolve("pom.xml"), "<project/>");
         Files.writeString(clone.resolve("client-sdk/pom.xml"), "<project/>");
         Files.writeString(clone.resolve("chaos-tests/pom.xml"), "<project/>");
-        script(clone.resolve("stub"), "[ \"$1\" = --dump-class-archives ] || echo \"ran $1\"");
+        script(clone.resolve("stub"), "echo \"ran $1\"");
         script(folder.resolve("path/mvn"), maven);
         return clone;
     }
