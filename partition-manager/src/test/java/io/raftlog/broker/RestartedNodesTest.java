@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a cluster of three real nodes while some or all nodes are restarted. */
+@Slow("stops and starts three nodes")
 class RestartedNodesTest {
     @TempDir
     private Path folder;
@@ -56,7 +57,6 @@ class RestartedNodesTest {
         }
     }
 
-    @Slow("restarts all nodes")
     @Test
     void aRetriedBatchKeepsItsFirstOffsetAcrossARestart() throws Exception {
         PartitionId id = nodes.createPartition("orders");
@@ -79,7 +79,6 @@ class RestartedNodesTest {
         assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b");
     }
 
-    @Slow("waits until leadership has moved, twice")
     @Test
     void leadersAreRebalancedWhenANodeReturns() throws Exception {
         nodes.create("orders", 6);
@@ -114,7 +113,6 @@ class RestartedNodesTest {
         assertThat(nodes.readAll(id)).containsExactly("0=a", "1=b");
     }
 
-    @Slow("restarts three nodes under load")
     @Test
     void aRollingRestartUnderLoadLosesNothingAndWritesContinue() throws Exception {
         PartitionId id = nodes.createPartition("orders");
@@ -132,7 +130,6 @@ class RestartedNodesTest {
         }
     }
 
-    @Slow("writes until a Raft log is purged")
     @Test
     void theMetadataSurvivesARestartAfterItsRaftLogWasPurged() throws Exception {
         nodes.create("orders", 1);

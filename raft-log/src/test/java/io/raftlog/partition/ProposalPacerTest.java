@@ -2,6 +2,7 @@ package io.raftlog.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.tier.Slow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,6 +60,7 @@ class ProposalPacerTest {
     }
 
     /** Pacing must reduce latency when partitions share a machine on which every entry has the same fixed cost. */
+    @Slow("simulates a busy machine")
     @Property(tries = 6)
     void pausesReduceLatencyOnABusyMachine(
             @ForAll @IntRange(min = 4, max = 30) int partitions, @ForAll @IntRange(min = 1, max = 4) int entryMillis) {

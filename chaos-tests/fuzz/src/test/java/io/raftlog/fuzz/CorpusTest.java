@@ -1,5 +1,6 @@
 package io.raftlog.fuzz;
 
+import io.raftlog.tier.Slow;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
@@ -7,6 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Replays the corpus of earlier findings without Jazzer. */
+@Slow("starts a node for each port")
 class CorpusTest {
     @ParameterizedTest
     @EnumSource

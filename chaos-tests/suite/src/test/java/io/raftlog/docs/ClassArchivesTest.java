@@ -3,6 +3,7 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that the class data sharing archives, which speed up startup, are used. The JVM silently ignores an archive
  * that is missing or does not match.
  */
+@Slow("needs the class archives that the profile full dumps")
 class ClassArchivesTest {
     private static final long DEADLINE_SECONDS = 60;
     private static final String MAPPED = "source: shared objects file (top)";

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.raftlog.checker.Checker;
 import io.raftlog.demo.Demo;
 import io.raftlog.fault.Testbed;
+import io.raftlog.tier.Slow;
 import io.raftlog.tools.cli.Main;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.verify.Verification;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Checks that the fault injector, the checker and the demo are not on a node's class path, however the node is started.
  */
+@Slow("starts a local cluster with the launcher")
 class NodeClassPathTest {
     private static final List<Class<?>> VERIFY = List.of(Testbed.class, Checker.class, Demo.class, Verification.class);
 

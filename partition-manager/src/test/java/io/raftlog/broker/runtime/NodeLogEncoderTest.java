@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.LoggingEvent;
+import io.raftlog.tier.Slow;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -84,6 +85,7 @@ class NodeLogEncoderTest {
         assertThat(encode(logger, Level.WARN, "again", null, 0)).contains("dropping WARN");
     }
 
+    @Slow("logs until the limit is reached")
     @Test
     void verboseEventsOfAllLoggersShareALimitUnlessTheirLevelIsConfigured() {
         encoder.setConfiguredLevel("DEBUG");

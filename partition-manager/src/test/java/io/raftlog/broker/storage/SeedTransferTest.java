@@ -27,6 +27,7 @@ import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -51,6 +52,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Transfers of replica files over real connections. */
+@Slow("transfers seeds between Raft ports")
 class SeedTransferTest {
     private static final SeedSpace UNLIMITED_SPACE = () -> Long.MAX_VALUE;
     private static final Duration DEADLINE = Duration.ofSeconds(30);

@@ -3,6 +3,7 @@ package io.raftlog.raft.election;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.raft.ElectionLimit;
+import io.raftlog.tier.Slow;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -17,6 +18,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 /** Tests the election schedule with simulated nodes that start elections independently. */
+@Slow("simulates the elections of many groups")
 class LeaderlessElectionsProperties {
     @Property(tries = 300)
     void aGroupWithAMajorityElectsALeaderInBoundedTime(

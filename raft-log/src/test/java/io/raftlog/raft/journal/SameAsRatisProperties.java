@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.raft.workaround.LogOwner;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /** Makes the same random calls on Ratis' own log and on {@link JournaledRaftLog}, and compares all answers. */
+@Slow("writes and reopens two Raft logs on disk in each try")
 class SameAsRatisProperties {
     private static final RaftGroupMemberId MEMBER =
             RaftGroupMemberId.valueOf(RaftPeerId.valueOf("n1"), RaftGroupId.valueOf(new UUID(35, 1)));

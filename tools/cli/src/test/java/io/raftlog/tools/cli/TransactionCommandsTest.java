@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Listing, describing and aborting hanging transactions. */
+@Slow("starts a node process")
 class TransactionCommandsTest {
     private static final int FIRST_PORT = TestPorts.nextCluster();
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -133,7 +134,6 @@ class TransactionCommandsTest {
         }
     }
 
-    @Slow("measures the baseline commit latency for ten seconds")
     @Test
     void theBenchmarkCommitsTheReportedNumberOfTransactions() {
         TestStdio bench = TestStdio.create(folder, Map.of(), "");

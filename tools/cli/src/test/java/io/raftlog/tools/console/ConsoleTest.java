@@ -9,6 +9,7 @@ import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.UserListing;
 import io.raftlog.model.Acl;
+import io.raftlog.tier.Slow;
 import io.raftlog.tools.cli.local.SecuredNodes;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Links;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What holds for every route of the console, and the pages of the overview and of users. */
+@Slow("requests every route of a node's console")
 class ConsoleTest {
     private static final Map<String, String> EXISTING =
             Map.of("topic", "orders", "node", "1", "partition", "0", "offset", "0");

@@ -12,6 +12,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.model.Acl;
+import io.raftlog.tier.Slow;
 import io.raftlog.tools.console.Console;
 import io.raftlog.tools.console.web.Route;
 import io.raftlog.tools.console.web.Section;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console of a node that enforces security. It can do nothing that its user may not. */
+@Slow("starts a secured node")
 class SecuredConsoleTest {
     private static final String PASSWORD = "correct horse battery";
 

@@ -50,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The pages and the HTTP API for records, on a real node. A slow machine only makes a search take more requests. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Slow("starts a node")
 class RecordsTest {
     private static final Duration DEADLINE = Duration.ofMinutes(1);
     private static final Pattern NEXT = Pattern.compile("id=\"continue\"[^>]* hx-get=\"([^\"]+)\"");
@@ -276,7 +277,6 @@ class RecordsTest {
         }
     }
 
-    @Slow("starts another JVM")
     @Test
     void twentySearchesInHostileBatchesFitIntoHalfTheHeapOfALocalNode() throws Exception {
         create("hostile", 4);
@@ -331,7 +331,6 @@ class RecordsTest {
         assertThat(console.page("/topics/hostile/records/0/0")).contains("too large to show");
     }
 
-    @Slow("waits until a download counts as stalled")
     @Test
     void stalledDownloadsGiveWayToASearch() throws Exception {
         create("stalled", 1);
