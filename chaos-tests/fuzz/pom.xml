@@ -11,6 +11,11 @@
   <name>raftlog fuzz</name>
   <description>Coverage-guided fuzzing of a node's ports and files, and the corpus of what it has found.</description>
 
+  <properties>
+    <!-- This module has only tests. -->
+    <jar.skipIfEmpty>true</jar.skipIfEmpty>
+    <maven.install.skip>true</maven.install.skip>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.raftlog</groupId>

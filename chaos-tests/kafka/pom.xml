@@ -15,6 +15,9 @@
        need them on their class path. -->
   <properties>
     <surefire.distribution>${project.basedir}/../../tools/target/dist</surefire.distribution>
+    <!-- This module has only tests. -->
+    <jar.skipIfEmpty>true</jar.skipIfEmpty>
+    <maven.install.skip>true</maven.install.skip>
   </properties>
 
   <dependencies>

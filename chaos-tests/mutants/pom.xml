@@ -11,6 +11,11 @@
   <name>raftlog mutants</name>
   <description>Bugs that are injected into the code as it is loaded, and the tests that must detect each.</description>
 
+  <properties>
+    <!-- This module has only tests. -->
+    <jar.skipIfEmpty>true</jar.skipIfEmpty>
+    <maven.install.skip>true</maven.install.skip>
+  </properties>
   <dependencies>
     <!-- This dependency makes Maven first build every module whose tests run here. The tests are loaded from each
          module's target/test-classes. -->

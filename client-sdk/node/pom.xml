@@ -27,6 +27,10 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <classesDirectory>${project.basedir}/../../tools/target/dist</classesDirectory>
+          <archive>
+            <!-- The jars inside are compressed already. -->
+            <compress>false</compress>
+          </archive>
           <includes>
             <include>lib/*.jar</include>
             <include>LICENSE*/**</include>
