@@ -3,6 +3,7 @@ package io.raftlog.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.format.Format;
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
@@ -60,7 +61,23 @@ class JournalSimulationProperties {
 
     @Property(tries = 150, shrinking = ShrinkingMode.OFF)
     void everyFlushedEntrySurvivesAPowerCutWithItsData(@ForAll long seed) throws IOException {
-        new Node(new Random(seed)).run();
+        var node = new Node(new Random(seed));
+        node.run();
+        node.restart();
+    }
+
+    @Property(tries = 150, shrinking = ShrinkingMode.OFF)
+    void aFlippedBitNeverCostsAFlushedEntryUnnoticed(@ForAll long seed) throws IOException {
+        var node = new Node(new Random(seed));
+        node.run();
+        node.disk.crashOrKill(node.random);
+
+        node.groups.forEach(Group::flipBitInLastSegment);
+
+        JournalRecovery recovery = node.readJournals();
+        for (Group group : node.groups) {
+            group.requireFlushedEntriesOrDamage(recovery);
+        }
     }
 
     private static final class Node {
@@ -94,7 +111,6 @@ class JournalSimulationProperties {
                     restart();
                 }
             }
-            restart();
         }
 
         private void step(Group group) throws IOException {
@@ -128,7 +144,7 @@ class JournalSimulationProperties {
             }
         }
 
-        private void restart() {
+        void restart() {
             while (true) {
                 disk.crashOrKill(random);
                 if (random.nextInt(4) == 0) {
@@ -143,16 +159,21 @@ class JournalSimulationProperties {
             }
         }
 
-        private void start() throws IOException {
-            halt = Optional.empty();
-            writer.clear();
-            pool.clear();
+        JournalRecovery readJournals() throws IOException {
             var sequences = new HashMap<Long, Long>();
             for (Group group : groups) {
                 sequences.put(group.saved().id(), group.saved().sequence());
             }
             var recovery = new JournalRecovery(disk, JOURNALS);
             recovery.read(sequences);
+            return recovery;
+        }
+
+        private void start() throws IOException {
+            halt = Optional.empty();
+            writer.clear();
+            pool.clear();
+            JournalRecovery recovery = readJournals();
             for (Group group : groups) {
                 group.recover(recovery);
             }
@@ -181,6 +202,8 @@ class JournalSimulationProperties {
         private long term = 1;
         /** The number of entries whose append has completed. */
         private int flushed;
+        /** The journal record that an up-to-date durable mark has. */
+        private long flushedSequence;
 
         private int committed;
         private int applied;
@@ -209,23 +232,66 @@ class JournalSimulationProperties {
             return SavedLog.read(node.disk, directory).orElseThrow();
         }
 
-        void recover(JournalRecovery recovery) throws IOException {
-            machine = (PartitionStateMachine) PartitionReplica.open(
-                            id, Path.of("/partition-" + id.partition()), SETTINGS, Runnable::run, node.disk)
-                    .machine();
+        private Path partitionDirectory() {
+            return Path.of("/partition-" + id.partition());
+        }
+
+        void flipBitInLastSegment() {
+            node.disk.files().entrySet().stream()
+                    .filter(file -> file.getKey().startsWith(partitionDirectory()))
+                    .filter(file -> file.getKey().toString().endsWith(".log") && file.getValue().length > 0)
+                    .max(Map.Entry.comparingByKey())
+                    .ifPresent(file -> {
+                        byte[] bytes = file.getValue();
+                        bytes[node.random.nextInt(bytes.length)] ^= (byte) (1 << node.random.nextInt(Byte.SIZE));
+                        node.disk.place(file.getKey(), bytes);
+                    });
+        }
+
+        void requireFlushedEntriesOrDamage(JournalRecovery recovery) throws IOException {
+            try {
+                JournalRecovery.Recovered recovered = replay(recovery);
+                if (!showsDamage(recovered)) {
+                    requireFlushedEntries(historyOf(recovered.log()));
+                }
+            } catch (CorruptLogException noticed) {
+                // The partition log itself has found the damage, which also keeps the replica closed.
+            }
+        }
+
+        /** The condition on which the start gate quarantines the replica. */
+        private boolean showsDamage(JournalRecovery.Recovered recovered) throws IOException {
+            return recovered.intact() < Math.max(flushedSequence, saved().sequence());
+        }
+
+        private JournalRecovery.Recovered replay(JournalRecovery recovery) throws IOException {
+            machine = (PartitionStateMachine)
+                    PartitionReplica.open(id, partitionDirectory(), SETTINGS, Runnable::run, node.disk)
+                            .machine();
             machine().opened(new HeldRaftGroup());
             checkpointed = machine().restored().map(at -> (int) at.index() + 1).orElse(0);
             applied = checkpointed;
             // The durable mark may lag.
             long mark = node.random.nextInt(committed + 1) - 1L;
-            SavedLog found = recovery.recover(saved(), machine().files().orElseThrow(), checkpointed - 1L, mark)
-                    .log();
-            assertThat(found.startIndex()).as("start of the log").isLessThanOrEqualTo(checkpointed);
-            List<Entry> history = historyOf(found);
+            return recovery.recover(saved(), machine().files().orElseThrow(), checkpointed - 1L, mark);
+        }
+
+        private void requireFlushedEntries(List<Entry> history) {
             assertThat(history.stream().map(Entry::position).limit(flushed))
                     .as("flushed entries after the power cut")
                     .containsExactlyElementsOf(
                             entries.stream().map(Entry::position).limit(flushed).toList());
+        }
+
+        void recover(JournalRecovery recovery) throws IOException {
+            JournalRecovery.Recovered recovered = replay(recovery);
+            SavedLog found = recovered.log();
+            assertThat(found.startIndex()).as("start of the log").isLessThanOrEqualTo(checkpointed);
+            List<Entry> history = historyOf(found);
+            requireFlushedEntries(history);
+            assertThat(showsDamage(recovered))
+                    .as("a crash alone looks like damage: %s", recovered.damage())
+                    .isFalse();
             requireData(history.subList((int) found.startIndex(), history.size()));
             found.write(node.disk, directory);
             entries.clear();
@@ -256,6 +322,7 @@ class JournalSimulationProperties {
 
         void open(Journal journal) throws IOException {
             log = ReplicaLog.open(node.disk, directory, journal, this);
+            log().onFlush(sequence -> flushedSequence = Math.max(flushedSequence, sequence));
             // Entries that were lost may be sent again only by another leader.
             beginTerm();
         }

@@ -10,7 +10,8 @@ import java.util.List;
 final class JournalMutants {
     private static final String JOURNAL = "io.raftlog.raft.journal.";
     private static final String DISK = "io.raftlog.log.disk.";
-    private static final String LOST = "flushed entries after the power cut|entries of one history|had been durable";
+    private static final String LOST =
+            "flushed entries after the power cut|entries of one history|had been durable|looks like damage";
 
     static final List<Mutant> ALL = List.of(
             new Mutant(

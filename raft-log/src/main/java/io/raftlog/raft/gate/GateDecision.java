@@ -136,25 +136,34 @@ final class GateDecision {
                 : Optional.empty();
     }
 
-    /** Checks that the journal had every record that is known to have been forced, whether committed or not. */
+    /** Checks that every append that is known to have been durable is intact with its data, whether committed or not. */
     private Optional<String> lostRecords() {
-        return lowerBounds.mark() instanceof DurableMarkContent.At mark
+        long saved = scan.saved().orElseThrow().sequence();
+        long marked = lowerBounds.mark() instanceof DurableMarkContent.At mark
                         && mark.logId() == scan.log().id()
-                        && mark.sequence() > scan.recovered().replayed()
-                        && !superseded()
-                ? Optional.of("the Raft log in " + scan.directory() + " ends with journal record "
-                        + scan.recovered().replayed()
-                        + " (" + scan.damage().orElse("no damage seen") + "), but the durable mark has record "
-                        + mark.sequence())
-                : Optional.empty();
+                ? mark.sequence()
+                : 0;
+        long intact = scan.recovered().intact();
+        if (intact >= Math.max(saved, marked) || superseded()) {
+            return Optional.empty();
+        }
+        String damage = scan.damage().orElse("no damage seen");
+        return Optional.of(
+                intact < saved
+                        ? scan.directory().resolve(SavedLog.FILE) + " has a damaged entry that was durable (" + damage
+                                + ")"
+                        : "the Raft log in " + scan.directory() + " ends with journal record " + intact + " (" + damage
+                                + "), but the durable mark has record " + marked);
     }
 
     /**
      * Whether the checkpoint came from a seed that supersedes the whole Raft log. This happens after a crash between
-     * installing the seed and discarding the old log.
+     * installing the seed and discarding the old log. A log that begins after the seed is the new one, even if it is empty.
      */
     private boolean superseded() {
-        return lowerBounds.restored().seeded() && scan.last().index() <= base.index();
+        return lowerBounds.restored().seeded()
+                && scan.log().startIndex() <= base.index()
+                && scan.last().index() <= base.index();
     }
 
     /**

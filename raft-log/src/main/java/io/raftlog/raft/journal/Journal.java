@@ -156,8 +156,10 @@ public final class Journal implements AutoCloseable {
             byLog.computeIfAbsent(append.log(), log -> new ArrayList<>()).add(append);
             target.logs.put(append.log(), append.flushed());
         }
-        byLog.forEach((log, appends) -> log.writeData(appends, maxDataBytes, threads.forces()));
+        var forced = new CompletableFuture<Void>();
+        byLog.forEach((log, appends) -> log.writeData(appends, maxDataBytes, forced, threads.forces()));
         appendAndForce(target, records);
+        forced.complete(null);
         byLog.forEach((log, appends) -> log.journaled(appends.get(appends.size() - 1)));
     }
 

@@ -35,10 +35,11 @@ public final class JournalRecovery {
 
     /**
      * @param log the longest prefix of the log whose entries all have their data. It supersedes all records
-     * @param replayed the sequence up to which no record was missing
+     * @param intact the sequence up to which no record was missing or dropped, inclusive. It is below the saved log's
+     *     sequence if one of the saved entries was dropped
      * @param damage why records or entries after that prefix were dropped; empty if none were
      */
-    public record Recovered(SavedLog log, long replayed, Optional<String> damage) {}
+    public record Recovered(SavedLog log, long intact, Optional<String> damage) {}
 
     /** A valid record, whose data is not read yet. */
     private record Found(Path file, long position, RecordHeader header, LogEntryProto entry) {}
@@ -55,16 +56,19 @@ public final class JournalRecovery {
     }
 
     /**
-     * Reads all files of the directory, which must exist.
+     * Reads all files of the directory, which must exist. Makes them durable too: a killed process may have left a record
+     * in the page cache only, and its replay may overwrite the data of the entries that it replaces.
      *
      * @param sequences the {@link SavedLog#sequence} of each log id. Records of other logs are ignored
      */
     public void read(Map<Long, Long> sequences) throws IOException {
         for (String name : disk.list(directory)) {
             try (DiskFile file = disk.open(directory.resolve(name))) {
+                file.force();
                 read(directory.resolve(name), file, sequences);
             }
         }
+        disk.syncDirectory(directory);
     }
 
     private void read(Path path, DiskFile file, Map<Long, Long> sequences) throws IOException {
@@ -128,22 +132,25 @@ public final class JournalRecovery {
                 .map(next ->
                         next.getValue().file() + " at byte " + next.getValue().position() + ": record " + next.getKey()
                                 + " of the log does not continue record " + replayed);
+        long intact = replayed;
         for (int i = 0; i < entries.size(); i++) {
             LogEntryProto entry = entries.get(i);
+            Optional<Found> source = Optional.ofNullable(sources.get(entry.getIndex()));
             Optional<String> problem = StoredMembers.problemWith(entry);
             if (entry.hasStateMachineLogEntry() && entry.getIndex() > checkpoint) {
                 Depth depth = entry.getIndex() <= committed ? Depth.EXTENT : Depth.CONTENT;
-                problem = checkData(entry, Optional.ofNullable(sources.get(entry.getIndex())), files, depth);
+                problem = checkData(entry, source, files, depth);
             }
             if (problem.isPresent()) {
                 damage = Optional.of(SavedLog.positionOf(entry) + ": " + problem.get());
+                intact = source.map(found -> found.header().sequence()).orElse(saved.sequence()) - 1;
                 entries.subList(i, entries.size()).clear();
             }
         }
         files.force();
         long sequence = later.isEmpty() ? saved.sequence() : later.lastKey();
         return new Recovered(
-                new SavedLog(saved.id(), sequence, saved.startIndex(), entries, saved.members()), replayed, damage);
+                new SavedLog(saved.id(), sequence, saved.startIndex(), entries, saved.members()), intact, damage);
     }
 
     /** Applies records to {@code entries}, and notes each entry's record in {@code sources}. Returns the last sequence. */

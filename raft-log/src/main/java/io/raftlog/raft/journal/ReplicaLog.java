@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * {@link Journal} has it. The log is {@linkplain SavedLog saved} in the group's directory when it is purged or closed,
  * and when the journal needs the room.
  *
- * <p>A truncation has no record of its own. It becomes durable with the entry that replaces the truncated ones.
+ * <p>A truncation has no record of its own. It becomes durable with the entry that replaces the truncated ones. Their data
+ * is overwritten only after that, so a durable entry without its data always means damage, and never a crash.
  *
  * <p>Thread-safe. Reads, appends and truncations do no I/O. Callers must serialize appends and truncations.
  */
@@ -51,6 +52,9 @@ public final class ReplicaLog {
     private final ArrayDeque<Append> unflushed = new ArrayDeque<>();
     /** The appends up to this sequence are durable, or superseded by a seed. */
     private long flushedSequence;
+
+    /** The sequence of the first append after the last truncation; 0 if there was none. */
+    private long truncationSequence;
 
     private Optional<LogEntryProto> members;
     private boolean closed;
@@ -168,6 +172,12 @@ public final class ReplicaLog {
     public synchronized void truncate(long index) {
         entries.subList((int) (index - startIndex), entries.size()).clear();
         flushIndex = Math.min(flushIndex, index - 1);
+        truncationSequence = sequence + 1;
+    }
+
+    /** Whether this append or a later one replaces truncated entries. */
+    private synchronized boolean truncatesFrom(Append append) {
+        return truncationSequence >= append.sequence();
     }
 
     /**
@@ -175,8 +185,12 @@ public final class ReplicaLog {
      * data that has to wait for it.
      *
      * @param maxJournaledBytes the largest entry data that the batch has a copy of
+     * @param batchForced completes once the journal has forced the batch
      */
-    void writeData(List<Append> appends, int maxJournaledBytes, Executor forces) {
+    void writeData(List<Append> appends, int maxJournaledBytes, CompletableFuture<Void> batchForced, Executor forces) {
+        if (truncatesFrom(appends.get(0))) {
+            dataWritten = CompletableFuture.allOf(dataWritten, batchForced);
+        }
         boolean journaled = true;
         long bytes = 0;
         for (Append append : appends) {

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,12 +30,13 @@ class GateDecisionTest {
     private DurableMarkContent mark = new DurableMarkContent.At(EntryPosition.NONE);
     private EntryPosition checkpoint = EntryPosition.NONE;
     private boolean seeded;
+    private Set<Long> damagedData = Set.of();
     private Optional<EntryPosition> stopped = Optional.empty();
     private ReplicaHistory history = ReplicaHistory.UNKNOWN;
 
     private GateVerdict decide() throws IOException {
         return GateDecision.decide(
-                SyntheticRaftLog.scan(group, checkpoint),
+                SyntheticRaftLog.scan(group, checkpoint, damagedData),
                 new LogLowerBounds(mark, new MachineContent(checkpoint, seeded), stopped, history));
     }
 
@@ -172,6 +174,35 @@ class GateDecisionTest {
         assertThat(decide()).isInstanceOf(Open.class);
         mark = new DurableMarkContent.At(EntryPosition.NONE, id + 1, 5);
         assertThat(decide()).as("with the mark of another log").isInstanceOf(Open.class);
+    }
+
+    @Test
+    void damagedDataIsATornWriteOnlyAfterTheMarkedRecord() throws IOException {
+        new SyntheticRaftLog(group, 0, List.of(5)).journaledAfter(0);
+        damagedData = Set.of(3L);
+
+        mark = new DurableMarkContent.At(EntryPosition.NONE, SyntheticRaftLog.ID, 4);
+        assertThat(reason(decide())).contains("entry 3 of term 1: wrong CRC").contains("has record 4");
+        mark = new DurableMarkContent.At(EntryPosition.NONE, SyntheticRaftLog.ID, 3);
+        assertThat(repair()).isNotEmpty();
+    }
+
+    @Test
+    void damagedDataOfASavedEntryIsDataLossHoweverOldTheMarkIs() throws IOException {
+        new SyntheticRaftLog(group, 0, List.of(5));
+        damagedData = Set.of(4L);
+
+        assertThat(reason(decide())).contains(SavedLog.FILE).contains("entry 4 of term 1: wrong CRC");
+    }
+
+    @Test
+    void aSeedDoesNotExcuseTheLossOfAllEntriesAfterIt() throws IOException {
+        new SyntheticRaftLog(group, 100, List.of(1)).journaledAfter(0).damage(0);
+        checkpoint = new EntryPosition(1, 99);
+        seeded = true;
+        mark = new DurableMarkContent.At(checkpoint, SyntheticRaftLog.ID, 1);
+
+        assertThat(reason(decide())).contains("has record 1");
     }
 
     private Optional<String> repair() throws IOException {

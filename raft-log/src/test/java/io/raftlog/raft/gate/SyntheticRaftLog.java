@@ -9,12 +9,14 @@ import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.journal.Vote;
 import io.raftlog.raft.journal.VoteFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -95,10 +97,26 @@ final class SyntheticRaftLog {
 
     /** Scans a group's directory, with the journal that is in it, if any. */
     static RaftLogScan scan(Path group, EntryPosition checkpoint) throws IOException {
+        return scan(group, checkpoint, Set.of());
+    }
+
+    /** @param damagedData the indexes of the entries whose data the state machine's files have lost */
+    static RaftLogScan scan(Path group, EntryPosition checkpoint, Set<Long> damagedData) throws IOException {
+        var files = new io.raftlog.raft.ReplicaFiles() {
+            @Override
+            public Path directory() {
+                return group;
+            }
+
+            @Override
+            public Optional<String> problemWith(EntryPosition entry, ByteBuffer command, Depth depth) {
+                return damagedData.contains(entry.index()) ? Optional.of("wrong CRC") : Optional.empty();
+            }
+        };
         var journal = new JournalRecovery(DISK, group.resolve("journal"));
         if (Files.isDirectory(group.resolve("journal"))) {
             journal.read(Map.of(ID, 0L));
         }
-        return RaftLogScan.of(DISK, group, journal, () -> group, checkpoint.index(), Long.MAX_VALUE);
+        return RaftLogScan.of(DISK, group, journal, files, checkpoint.index(), Long.MAX_VALUE);
     }
 }

@@ -12,6 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -46,6 +47,16 @@ class JournalTest {
         for (int id = 0; id < LOGS; id++) {
             open(id, journal);
         }
+    }
+
+    @Test
+    void whatRecoveryHasReadAfterAKillSurvivesAPowerCut() throws IOException {
+        disk.create(FIRST_FILE).write(List.of(SMALL.asReadOnlyByteBuffer()), 0);
+
+        new JournalRecovery(disk, DIRECTORY).read(Map.of());
+        disk.crash();
+
+        assertThat(disk.contentOf(FIRST_FILE)).hasSize(SMALL.size());
     }
 
     @Test
