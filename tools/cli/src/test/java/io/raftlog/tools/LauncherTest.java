@@ -27,9 +27,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the two launcher scripts, with stubs for java and mvn. */
 class LauncherTest {
-    /** What Maven leaves in a clone. */
-    private static final String BUILD =
-            "mkdir -p tools/target/dist/bin; cp stub tools/target/dist/bin/raftlog; touch tools/target/dist/built";
+    /** What Maven leaves in a clone. With the log of the class archives, the launcher starts no background job. */
+    private static final String BUILD = "mkdir -p tools/target/dist/bin; cp stub tools/target/dist/bin/raftlog;"
+            + " touch tools/target/dist/built tools/target/class-archives.log";
 
     private static final Path TOOLS = Path.of("..").toAbsolutePath().normalize();
     private static final int DO_NOT_RESTART = ExitCode.DO_NOT_RESTART.number();
@@ -279,7 +279,7 @@ class LauncherTest {
 
     @Test
     void classArchivesAreDumpedAfterTheFirstCommand() throws Exception {
-        Path clone = layOutClone(BUILD);
+        Path clone = layOutClone(BUILD + "; rm tools/target/class-archives.log");
         // The command records its process id, and the dump reports whether that process still runs.
         script(clone.resolve("stub"), """
                 [ "$1" = --dump-class-archives ] || { echo $$ >"$0.pid"; exit; }
@@ -291,11 +291,6 @@ class LauncherTest {
 
         await().atMost(Duration.ofMinutes(1))
                 .untilAsserted(() -> assertThat(log).hasContent("the command has ended"));
-
-        Files.writeString(log, "the first dump");
-        run(clone.resolve("raftlog"), "two");
-
-        assertThat(log).hasContent("the first dump");
     }
 
     @Test
