@@ -530,53 +530,75 @@
         </plugin>
       </plugins>
     </pluginManagement>
+    <plugins>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.6.2</version>
+        <executions>
+          <execution>
+            <id>what-we-build-with</id>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>[3.8,)</version>
+                </requireMavenVersion>
+                <requireJavaVersion>
+                  <version>[17,)</version>
+                </requireJavaVersion>
+                <requirePluginVersions>
+                  <banSnapshots>false</banSnapshots>
+                </requirePluginVersions>
+                <bannedDependencies>
+                  <message>jqwik stays at 1.9.3, one version of gRPC, Netty, protobuf and Kafka in a process.</message>
+                  <excludes>
+                    <exclude>net.jqwik:*</exclude>
+                    <exclude>io.grpc:*</exclude>
+                    <exclude>com.google.protobuf:protobuf-java</exclude>
+                    <exclude>org.apache.kafka:*</exclude>
+                    <exclude>org.lz4:*</exclude>
+                  </excludes>
+                  <includes>
+                    <include>net.jqwik:*:[1.9.3]</include>
+                    <include>io.grpc:*:[${grpc.version}]</include>
+                    <include>com.google.protobuf:protobuf-java:[${protobuf.version}]</include>
+                    <include>org.apache.kafka:*:[${kafka.version}]</include>
+                  </includes>
+                </bannedDependencies>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- "mvn -P lint" runs the static checks: dependencies, format, Error Prone, NullAway and the *Rules classes. A
-           warning is an error. It cleans first, because the compiler checks only what it compiles. -->
+      <!-- "mvn -P lint" runs the static checks: format, Error Prone, NullAway and the *Rules classes. A
+           warning is an error. It deletes all classes first, because the compiler checks only what it compiles. -->
       <id>lint</id>
       <build>
         <defaultGoal>clean package</defaultGoal>
         <plugins>
           <plugin>
-            <artifactId>maven-enforcer-plugin</artifactId>
-            <version>3.6.2</version>
+            <artifactId>maven-clean-plugin</artifactId>
             <executions>
               <execution>
-                <id>what-we-build-with</id>
-                <goals>
-                  <goal>enforce</goal>
-                </goals>
+                <!-- The rest of target stays: it has installed clients and the fuzzer's findings. -->
+                <id>default-clean</id>
                 <configuration>
-                  <rules>
-                    <requireMavenVersion>
-                      <version>[3.8,)</version>
-                    </requireMavenVersion>
-                    <requireJavaVersion>
-                      <version>[17,)</version>
-                    </requireJavaVersion>
-                    <requirePluginVersions>
-                      <banSnapshots>false</banSnapshots>
-                    </requirePluginVersions>
-                    <bannedDependencies>
-                      <message>jqwik stays at 1.9.3, one version of gRPC, Netty, protobuf and Kafka in a process.</message>
-                      <excludes>
-                        <exclude>net.jqwik:*</exclude>
-                        <exclude>io.grpc:*</exclude>
-                        <exclude>com.google.protobuf:protobuf-java</exclude>
-                        <exclude>org.apache.kafka:*</exclude>
-                        <exclude>org.lz4:*</exclude>
-                      </excludes>
-                      <includes>
-                        <include>net.jqwik:*:[1.9.3]</include>
-                        <include>io.grpc:*:[${grpc.version}]</include>
-                        <include>com.google.protobuf:protobuf-java:[${protobuf.version}]</include>
-                        <include>org.apache.kafka:*:[${kafka.version}]</include>
-                      </includes>
-                    </bannedDependencies>
-                  </rules>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.outputDirectory}</directory>
+                    </fileset>
+                    <fileset>
+                      <directory>${project.build.testOutputDirectory}</directory>
+                    </fileset>
+                  </filesets>
                 </configuration>
               </execution>
             </executions>

@@ -89,7 +89,11 @@
             </goals>
             <configuration>
               <target>
-                <touch file="${project.build.directory}/dist/built" datetime="${maven.build.timestamp}" pattern="${maven.build.timestamp.format}"/>
+                <!-- A build of some modules takes the others from the local repository, where they may be old. -->
+                <condition property="stamp" value="built-in-part" else="dist/built">
+                  <contains string="${toString:maven.runtime.classpath}" substring="/io/raftlog/raftlog-"/>
+                </condition>
+                <touch file="${project.build.directory}/${stamp}" datetime="${maven.build.timestamp}" pattern="${maven.build.timestamp.format}"/>
               </target>
             </configuration>
           </execution>
