@@ -10,19 +10,22 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -30,6 +33,7 @@ import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TopicExistsException;
@@ -42,10 +46,11 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * reads one command from each line of its input, and replies with one line of JSON.
  *
  * <pre>
- * topic PARTITIONS                             replaces the topic with an empty one
- * settle                                       waits until the preferred replicas lead, and all are in sync
+ * topic PARTITIONS                             ends an everyday workload, and replaces the topic with an empty one
+ * settle                                       elects the preferred replicas, and waits until all are in sync
  * served                                       waits until every partition has a leader that responds
- * produce CLIENT MILLIS SIZE BATCH KEYS RATE   a rate of 0 writes as fast as possible
+ * everyday kafka MILLIS MODE PRODUCERS CODEC   starts the topic's workload unless it runs, and measures it
+ * produce CLIENT MILLIS RATE                   a rate of 0 writes as fast as possible
  * consume CLIENT MILLIS ..                     reads the topic again and again
  * </pre>
  *
@@ -55,11 +60,14 @@ public final class Load {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
     private static final Duration AWAIT_TIMEOUT = Duration.ofMinutes(10);
     private static final short NODES = 3;
+    private static final int TUNED_VALUE_BYTES = 1024;
+    private static final int TUNED_BATCH_BYTES = 64 << 10;
 
     private final Path settings;
     private final Admin admin;
     private int topics;
     private int partitions;
+    private Everyday everyday;
 
     private Load(Path settings) throws Exception {
         this.settings = settings;
@@ -72,11 +80,7 @@ public final class Load {
     }
 
     public static void main(String[] arguments) throws Exception {
-        // The script waits for a reply or the end of this process, which the clients' threads must not delay.
-        Thread.currentThread().setUncaughtExceptionHandler((thread, failure) -> {
-            failure.printStackTrace();
-            System.exit(1);
-        });
+        Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> exit(failure));
         var load = new Load(Path.of(arguments[0]));
         var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
@@ -84,27 +88,41 @@ public final class Load {
         }
     }
 
+    /** The script waits for a reply or the end of this process, which the clients' threads must not delay. */
+    private static void exit(Throwable failure) {
+        failure.printStackTrace();
+        System.exit(1);
+    }
+
     private String run(String[] words) throws Exception {
         switch (words[0]) {
             case "topic" -> replaceTopic(Integer.parseInt(words[1]));
-            case "settle" -> await("the balancing of " + topic(), this::isSettled);
+            case "settle" -> settle();
             case "served" -> awaitServed();
             default -> {
-                return runStep(words);
+                return runStep(words).result();
             }
         }
         return "{}";
     }
 
-    private String runStep(String[] words) throws Exception {
+    private Step runStep(String[] words) throws Exception {
         boolean sdk = words[1].equals("sdk");
-        int[] numbers = List.of(words).stream().skip(2).mapToInt(Integer::parseInt).toArray();
-        int millis = numbers[0];
-        if (words[0].equals("consume")) {
-            return (sdk ? consumeWithSdk(millis) : consumeWithKafka(millis)).result();
-        }
-        var workload = new Workload(numbers[1], numbers[2], numbers[3], numbers[4]);
-        return (sdk ? produceWithSdk(workload, millis) : produceWithKafka(workload, millis)).result();
+        int millis = Integer.parseInt(words[2]);
+        return switch (words[0]) {
+            case "everyday" -> {
+                if (everyday == null) {
+                    everyday = new Everyday(Mode.valueOf(words[3]), Integer.parseInt(words[4]), words[5]);
+                }
+                yield everyday.measure(millis);
+            }
+            case "produce" -> {
+                var workload = new Workload(Integer.parseInt(words[3]));
+                yield sdk ? produceWithSdk(workload, millis) : produceWithKafka(workload, millis);
+            }
+            case "consume" -> sdk ? consumeWithSdk(millis) : consumeWithKafka(millis);
+            default -> throw new IllegalArgumentException("unknown command " + words[0]);
+        };
     }
 
     private String topic() {
@@ -118,6 +136,10 @@ public final class Load {
     }
 
     private void replaceTopic(int count) throws Exception {
+        if (everyday != null) {
+            everyday.stop();
+            everyday = null;
+        }
         if (topics > 0) {
             awaitChange(admin.deleteTopics(List.of(topic())).all(), UnknownTopicOrPartitionException.class);
         }
@@ -145,6 +167,17 @@ public final class Load {
                 throw e;
             }
         }
+    }
+
+    /** By itself, Kafka returns leadership to a restarted node only every five minutes. */
+    private void settle() throws Exception {
+        await("the balancing of " + topic(), () -> {
+            if (isSettled()) {
+                return true;
+            }
+            admin.electLeaders(ElectionType.PREFERRED, Set.copyOf(kafkaPartitions())).partitions().get();
+            return false;
+        });
     }
 
     private void awaitServed() throws Exception {
@@ -182,15 +215,15 @@ public final class Load {
 
     private Step produceWithKafka(Workload workload, int millis) throws Exception {
         Properties config = kafkaSettings();
-        config.put("batch.size", workload.batch());
-        config.put("max.request.size", 2 * Math.max(workload.batch(), 1 << 20));
+        config.put("batch.size", TUNED_BATCH_BYTES);
+        config.put("max.request.size", 2 << 20);
         if (workload.rate() > 0) {
             config.put("linger.ms", 0);
         }
         String topic = topic();
         try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
-            return workload.send(millis, (key, value, done) -> producer.send(
-                    new ProducerRecord<>(topic, key, value), (metadata, failure) -> done.accept(failure)));
+            return workload.send(millis, (value, done) -> producer.send(
+                    new ProducerRecord<>(topic, value), (metadata, failure) -> done.accept(failure)));
         }
     }
 
@@ -198,10 +231,10 @@ public final class Load {
         String topic = topic();
         try (var client = connect();
                 var producer = client.producer(Serdes.bytes(), Serdes.bytes())
-                        .batchBytes(workload.batch())
+                        .batchBytes(TUNED_BATCH_BYTES)
                         .build()) {
-            Step step = workload.send(millis, (key, value, done) -> producer
-                    .send(io.raftlog.client.ProducerRecord.of(topic, key, value))
+            Step step = workload.send(millis, (value, done) -> producer
+                    .send(io.raftlog.client.ProducerRecord.of(topic, null, value))
                     .whenComplete((metadata, failure) -> done.accept(failure)));
             producer.flush();
             return step;
@@ -239,14 +272,15 @@ public final class Load {
 
     private static Step read(int millis, Map<?, Long> endOffsets, Runnable rewind, Consumer<Consumer<byte[]>> poll) {
         long stored = endOffsets.values().stream().mapToLong(Long::longValue).sum();
-        var step = new Step(millis);
+        var step = Step.afterLeadIn(millis);
         while (!step.isOver(System.nanoTime())) {
             rewind.run();
             var values = new Values();
             while (values.count < stored && !step.isOver(System.nanoTime())) {
-                long before = values.bytes;
+                long countBefore = values.count;
+                long bytesBefore = values.bytes;
                 poll.accept(values);
-                step.count(System.nanoTime(), values.bytes - before);
+                step.count(System.nanoTime(), values.count - countBefore, values.bytes - bytesBefore);
             }
         }
         return step;
@@ -283,17 +317,16 @@ public final class Load {
 
     private interface Sender {
         /** @param done gets null when the record is acknowledged, or else the failure */
-        void send(byte[] key, byte[] value, Consumer<Throwable> done);
+        void send(byte[] value, Consumer<Throwable> done);
     }
 
-    /** @param keys the number of different keys; 0 for records without a key */
-    private record Workload(int size, int batch, int keys, int rate) {
+    /** One producer with tuned batches, and records without keys. */
+    private record Workload(int rate) {
         /** At a fixed rate, latency counts from the time at which a record was due, so a stall hides nothing. */
         Step send(int millis, Sender sender) {
-            var random = new Random(0);
-            byte[] value = new byte[size];
-            random.nextBytes(value);
-            var step = new Step(millis);
+            byte[] value = new byte[TUNED_VALUE_BYTES];
+            new Random(0).nextBytes(value);
+            var step = Step.afterLeadIn(millis);
             long start = System.nanoTime();
             for (long sent = 0; ; sent++) {
                 long due = rate == 0 ? System.nanoTime() : start + sent * 1_000_000_000 / rate;
@@ -303,63 +336,197 @@ public final class Load {
                 while (rate > 0 && due - System.nanoTime() > 0) {
                     LockSupport.parkNanos(due - System.nanoTime());
                 }
-                byte[] key = keys == 0
-                        ? null
-                        : ByteBuffer.allocate(Integer.BYTES)
-                                .putInt(random.nextInt(keys))
-                                .array();
-                sender.send(key, value, failure -> step.completed(this, due, failure));
+                sender.send(value, failure -> step.completed(this, due, failure));
             }
         }
     }
 
-    /** One measurement. It follows a lead-in of a quarter of its length, in which the client connects. Thread-safe. */
+    /** How each producer of an everyday workload sends. */
+    private enum Mode {
+        /** As fast as its buffer allows. */
+        ASYNCHRONOUS,
+        /** The next record follows the acknowledgement of the last. */
+        SYNCHRONOUS,
+        /** With a fixed pause after each record. */
+        PACED,
+        /** One small transaction after the other. */
+        TRANSACTIONAL
+    }
+
+    /**
+     * Producers with default settings, and one consumer at the tail, each on a thread of its own. They run between the
+     * steps too, so that a step sees the steady state. A step counts what the consumer receives.
+     */
+    private final class Everyday {
+        private static final Duration LEAD_IN = Duration.ofSeconds(2);
+        private static final Duration PAUSE = Duration.ofMillis(20);
+        private static final int TRANSACTION_RECORDS = 3;
+        private static final List<byte[]> EVENTS = events();
+
+        private final String topic = topic();
+        private final List<Thread> threads = new ArrayList<>();
+        private volatile Step step = new Step(System.nanoTime(), 0);
+        private volatile boolean running = true;
+
+        Everyday(Mode mode, int producers, String codec) throws Exception {
+            Properties consumerConfig = kafkaSettings();
+            consumerConfig.put("isolation.level", "read_committed");
+            threads.add(new Thread(() -> consume(consumerConfig)));
+            for (int i = 0; i < producers; i++) {
+                Properties config = kafkaSettings();
+                config.put("compression.type", codec);
+                if (mode == Mode.TRANSACTIONAL) {
+                    config.put("transactional.id", topic + "-" + i);
+                }
+                threads.add(new Thread(() -> produce(config, mode)));
+            }
+            threads.forEach(Thread::start);
+            await("the first record of " + topic, () -> step.allBytes.sum() > 0);
+            Thread.sleep(LEAD_IN.toMillis());
+        }
+
+        /** JSON events of about 120 bytes. Their ids and times are random, and the other fields repeat. */
+        private static List<byte[]> events() {
+            var random = new Random(0);
+            var shops = List.of("europe/lisbon", "europe/copenhagen", "america/montevideo", "asia/seoul");
+            var states = List.of("created", "paid", "packed", "shipped", "delivered", "returned");
+            long[] users = random.longs(2_000, 0, 1L << 40).toArray();
+            String format = """
+                    {"shop":"%s","order":"%012x","at":%d000,"user":"%010x","status":"%s","items":%d}""";
+            return Stream.generate(() -> format.formatted(
+                            shops.get(random.nextInt(shops.size())),
+                            random.nextLong(1L << 48),
+                            random.nextLong(1_400_000_000, 1_800_000_000),
+                            users[random.nextInt(users.length)],
+                            states.get(random.nextInt(states.size())),
+                            random.nextInt(1, 20)))
+                    .limit(75_000)
+                    .map(event -> event.getBytes(StandardCharsets.UTF_8))
+                    .toList();
+        }
+
+        Step measure(int millis) throws InterruptedException {
+            step = new Step(System.nanoTime(), millis);
+            Thread.sleep(millis);
+            return step;
+        }
+
+        void stop() throws InterruptedException {
+            running = false;
+            for (Thread thread : threads) {
+                thread.join();
+            }
+        }
+
+        private void produce(Properties config, Mode mode) {
+            try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
+                if (mode == Mode.TRANSACTIONAL) {
+                    producer.initTransactions();
+                }
+                while (running) {
+                    switch (mode) {
+                        case ASYNCHRONOUS -> send(producer);
+                        case SYNCHRONOUS -> send(producer).get();
+                        case PACED -> {
+                            send(producer);
+                            Thread.sleep(PAUSE.toMillis());
+                        }
+                        case TRANSACTIONAL -> {
+                            producer.beginTransaction();
+                            for (int i = 0; i < TRANSACTION_RECORDS; i++) {
+                                send(producer);
+                            }
+                            producer.commitTransaction();
+                        }
+                    }
+                }
+            } catch (ExecutionException | InterruptedException e) {
+                exit(e);
+            }
+        }
+
+        /** The key is the time of sending, from which the consumer computes the latency. */
+        private Future<?> send(KafkaProducer<byte[], byte[]> producer) {
+            byte[] key = ByteBuffer.allocate(Long.BYTES).putLong(System.nanoTime()).array();
+            byte[] value = EVENTS.get(ThreadLocalRandom.current().nextInt(EVENTS.size()));
+            return producer.send(new ProducerRecord<>(topic, key, value), (metadata, failure) -> {
+                if (failure != null) {
+                    exit(failure);
+                }
+            });
+        }
+
+        private void consume(Properties config) {
+            try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+                consumer.assign(kafkaPartitions());
+                while (running) {
+                    var records = consumer.poll(POLL_TIMEOUT);
+                    long now = System.nanoTime();
+                    long bytes = 0;
+                    for (var record : records) {
+                        bytes += record.value().length;
+                        step.latencies.recordValue(now - ByteBuffer.wrap(record.key()).getLong());
+                    }
+                    step.count(now, records.count(), bytes);
+                }
+            }
+        }
+    }
+
+    /** One measurement. Thread-safe. */
     private static final class Step {
         private final long start;
         private final long end;
         private final LongAdder allBytes = new LongAdder();
+        private final LongAdder measuredRecords = new LongAdder();
         private final LongAdder measuredBytes = new LongAdder();
         private final ConcurrentHistogram latencies = new ConcurrentHistogram(3);
-        private final AtomicReference<Throwable> failure = new AtomicReference<>();
 
-        Step(int millis) {
-            start = System.nanoTime() + MILLISECONDS.toNanos(millis / 4);
-            end = start + MILLISECONDS.toNanos(millis);
+        Step(long start, int millis) {
+            this.start = start;
+            this.end = start + MILLISECONDS.toNanos(millis);
+        }
+
+        /** A step that follows a lead-in of a quarter of its length, in which the client connects. */
+        static Step afterLeadIn(int millis) {
+            return new Step(System.nanoTime() + MILLISECONDS.toNanos(millis / 4), millis);
         }
 
         boolean isOver(long now) {
             return now - end >= 0;
         }
 
-        void count(long now, long bytes) {
+        void count(long now, long records, long bytes) {
             allBytes.add(bytes);
             if (now - start >= 0 && !isOver(now)) {
+                measuredRecords.add(records);
                 measuredBytes.add(bytes);
             }
         }
 
         void completed(Workload workload, long due, Throwable thrown) {
             if (thrown != null) {
-                failure.compareAndSet(null, thrown);
-                return;
+                exit(thrown);
             }
             long now = System.nanoTime();
-            count(now, workload.size());
+            count(now, 1, TUNED_VALUE_BYTES);
             if (workload.rate() > 0 && due - start >= 0) {
                 latencies.recordValue(now - due);
             }
         }
 
         String result() {
-            if (failure.get() != null) {
-                throw new IllegalStateException("a record was not acknowledged", failure.get());
-            }
-            return "{\"bytes\": %s, \"mb_s\": %s, \"p50_ms\": %s, \"p99_ms\": %s}"
+            return "{\"bytes\": %s, \"records_s\": %s, \"mb_s\": %s, \"p50_ms\": %s, \"p99_ms\": %s}"
                     .formatted(
                             allBytes.sum(),
+                            measuredRecords.sum() * 1e9 / (end - start),
                             measuredBytes.sum() * 1e3 / (end - start),
-                            latencies.getValueAtPercentile(50) / 1e6,
-                            latencies.getValueAtPercentile(99) / 1e6);
+                            latencyMillis(50),
+                            latencyMillis(99));
+        }
+
+        private double latencyMillis(int percentile) {
+            return latencies.getTotalCount() == 0 ? Double.NaN : latencies.getValueAtPercentile(percentile) / 1e6;
         }
     }
 }

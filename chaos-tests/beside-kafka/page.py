@@ -3,6 +3,7 @@
 import csv
 import math
 from collections import Counter
+from itertools import cycle
 from statistics import median
 from typing import Callable, NamedTuple
 from xml.sax.saxutils import escape
@@ -25,8 +26,12 @@ So CPU time limits all systems, and the ratios say more about other machines tha
 raftlog acknowledges a record after an fsync on a majority. *Kafka with fsync* has `log.flush.interval.messages=1`, which
 matches that guarantee. *Kafka, page cache* has Kafka's default, which acknowledges records that are only in memory.
 
-Unless a row says otherwise, it has 8 partitions, records of 1 KiB without keys, and batches of 64 KiB. A figure is the
-median of {rounds} rounds, followed by their range. An MB has 1,000,000 bytes of values.
+* **Everyday rows** have Kafka's client with its default settings, 48 partitions, keys, JSON events of about 120 bytes, and one
+  consumer at the tail. They count what that consumer receives. A transaction has three records.
+* **Tuned rows** have one producer and no consumer, records of 1 KiB without keys, and batches of 64 KiB. An MB has 1,000,000
+  bytes of values.
+
+{rounds} In the charts, each row has its own scale.
 
 ## Where raftlog loses
 
@@ -36,22 +41,40 @@ median of {rounds} rounds, followed by their range. An MB has 1,000,000 bytes of
 
 {tables}
 
+## Where the nodes' time goes
+
+The busiest thread pools, as shares of the nodes' CPU time. The [raw results](benchmarks/results.csv) have them for each row.
+
+{threads}
+
+## Departures from Kafka's defaults
+
+| Setting | Why | CPU time |
+|---|---|---|
+| `min.insync.replicas=2` | `acks=all` then needs a majority, as in raftlog | no thread of an idle broker takes more with it |
+| `log.flush.interval.messages=1` | only in *Kafka with fsync* | none while idle. Under load, the request handlers (`data-plane-kafk`) and the replica fetchers force the log |
+| `process.roles=broker,controller` | both systems run in three processes | the pools `kafka-raft-io` and `quorum-controll` |
+
+All other settings are addresses and directories.
+
 ## Method
 
-* Topics have three replicas, and producers use `acks=all` and idempotence. Kafka has `min.insync.replicas=2`.
-* raftlog's nodes have the options in `conf/server-jvm.options`, as if each had a third of the memory. Kafka's have the
-  options of its start scripts.
-* Producers have their defaults, except for the size of batches and requests. At a fixed rate they do not linger, and latency
-  counts from the time at which a record was due.
-* Consumers read from the page cache, without a group, and copy each value. Kafka's has `max.poll.records=5000` and
-  `receive.buffer.bytes=-1`, because its defaults are slower.
+* Topics have three replicas, and producers use `acks=all` and idempotence.
+* raftlog's nodes have the options in `conf/server-jvm.options`, as if each had a third of the memory. Kafka's have the heap,
+  collector and log level of its start scripts. Only raftlog has class archives (AppCDS), which shorten a start.
+* Consumers have no group. The everyday consumer has `isolation.level=read_committed`, and the events are generated.
+* Tuned producers have their defaults, except for the size of batches and requests. At a fixed rate they do not linger, and
+  latency counts from the time at which a record was due.
+* *Reading* reads the tuned records from the page cache, and copies each value. Kafka's consumer has `max.poll.records=5000` and
+  `receive.buffer.bytes=-1` there, because its defaults are slower.
 * One cluster runs at a time. The systems take turns, on new nodes in each round.
 * A row is repeated in steps of {step} s until it is warm: a step gains less than {gain:.0%} on the best before it, and the JIT
   compilers use less than {compilers:.0%} of the CPU time. The next step is the result, if they stay below that share.
+  Everyday and idle rows have longer steps. A step in which Kafka removes the files of an earlier topic does not count.
 * An outage begins with `kill -9`. If all nodes are killed, they are started again at once. It ends when Kafka's admin client
-  has the end offset of every partition.
+  has the end offset of every partition. That client retries within 100 ms.
 
-The [raw results](benchmarks/results.csv) have each round. To measure again on a quiet machine, and to write this page:
+To measure again on a quiet machine, and to write this page:
 
     chaos-tests/beside-kafka/run measure results.csv
     chaos-tests/beside-kafka/run page results.csv
@@ -72,15 +95,26 @@ class Section(NamedTuple):
 
     def advantage(self, ours, theirs):
         """How many times better our median is; below 1 if it is worse."""
-        better, worse = (ours, theirs) if self.field == "mb_s" else (theirs, ours)
+        better, worse = (ours, theirs) if self.field in ("mb_s", "records_s") else (theirs, ours)
         divisor = median(values(worse, self.field))
         return median(values(better, self.field)) / divisor if divisor else math.inf
 
 
+def saturated(command):
+    return lambda row: row.command == command and not row.is_paced
+
+
+def paced(command):
+    return lambda row: row.command == command and row.is_paced
+
+
 SECTIONS = [
-    Section("Writing", "mb_s", "MB/s, more is better", lambda row: row.command == "produce" and not row.rate),
-    Section("Median latency", "p50_ms", "ms until the acknowledgement, less is better", lambda row: row.rate),
-    Section("p99 latency", "p99_ms", "ms until the acknowledgement, less is better", lambda row: row.rate),
+    Section("Everyday throughput", "records_s", "records received a second, more is better", saturated("everyday")),
+    Section("Everyday median latency", "p50_ms", "ms from send to poll, less is better", paced("everyday")),
+    Section("Everyday p99 latency", "p99_ms", "ms from send to poll, less is better", paced("everyday")),
+    Section("Tuned writing", "mb_s", "MB/s, more is better", saturated("produce")),
+    Section("Tuned median latency", "p50_ms", "ms until the acknowledgement, less is better", paced("produce")),
+    Section("Tuned p99 latency", "p99_ms", "ms until the acknowledgement, less is better", paced("produce")),
     Section("Reading", "mb_s", "MB/s, more is better", lambda row: row.command == "consume"),
     Section("Idle CPU", "core_percent", "% of a core for each node, less is better", lambda row: row.command == "idle"),
     Section("Outages", "seconds", "seconds until all partitions respond, less is better",
@@ -88,10 +122,10 @@ SECTIONS = [
 ]
 
 
-# The panels of the README's chart: a title, a unit, a row and a field. The last one shows a weakness of raftlog.
+# The panels of the README's chart: a title, a unit, a row and a field.
 SUMMARY = [
-    ("Writing with random keys", "MB/s, more is better; 64 partitions", "keys", "mb_s"),
-    ("Median latency, 1,000/s", "ms, less is better", "1000-a-second", "p50_ms"),
+    ("One producer at full speed", "records/s, more is better", "flat-out", "records_s"),
+    ("16 transactional producers", "records/s, more is better", "transactions-16", "records_s"),
     ("Outage, one node killed", "s, less is better; 1,000 partitions", "failover", "seconds"),
     ("Outage, all nodes killed", "s, less is better; 1,000 partitions", "restart", "seconds"),
 ]
@@ -120,6 +154,10 @@ def series(results):
     """Returns each pair of a system and a client: the builds of raftlog first."""
     pairs = {(each["system"], each["client"]) for each in results}
     return sorted(pairs, key=lambda pair: (pair[0] in KAFKAS, pair[0] != "raftlog", pair))
+
+
+def series_of(table):
+    return series([rounds[0] for row in table.values() for rounds in row.values()])
 
 
 def label(pair):
@@ -151,7 +189,7 @@ def is_disturbed(result):
 def spread(rounds, field):
     figures = values(rounds, field)
     return (number(median(figures))
-            + (f" ({number(min(figures))} to {number(max(figures))})" if len(figures) > 1 else " (one round)")
+            + f" ({number(min(figures))} to {number(max(figures))})" * (len(figures) > 1)
             + " †" * any(map(is_cold, rounds))
             + " ‡" * any(map(is_disturbed, rounds)))
 
@@ -160,7 +198,8 @@ def cpu(rounds):
     return " + ".join(number(median(values(rounds, field))) for field in ("nodes_s_gb", "client_s_gb"))
 
 
-def markdown(corner, table, pairs, text):
+def markdown(corner, table, text):
+    pairs = series_of(table)
     lines = [[corner, *map(label, pairs)]]
     lines += [[title, *(text(row[pair]) if pair in row else "–" for pair in pairs)] for title, row in table.items()]
     head, *body = (f"| {' | '.join(line)} |" for line in lines)
@@ -168,21 +207,34 @@ def markdown(corner, table, pairs, text):
 
 
 def tables(results, charts):
-    pairs = series(results)
     parts = []
     for section in SECTIONS:
         if table := cells(results, section):
             parts.append(f"## {section.title}")
             parts += [f"![{section.title}: the table below as a chart]({section.chart})"] * charts
-            parts.append(markdown(section.unit, table, pairs, lambda rounds: spread(rounds, section.field)))
+            parts.append(markdown(section.unit, table, lambda rounds: spread(rounds, section.field)))
             if section.field == "mb_s":
-                parts.append(markdown("CPU seconds a GB, nodes + client", table, pairs, cpu))
+                parts.append(markdown("CPU seconds a GB, nodes + client", table, cpu))
     if any(map(is_cold, results)):
         parts.append("† The warm-up of a round reached its time limit.")
     if any(map(is_disturbed, results)):
         parts.append(f"‡ In a round, more than {MAX_FOREIGN_SHARE:.0%} of the machine went to neither the nodes nor the client. "
                      "That includes the kernel's writeback threads, and time that the machine's host took.")
     return "\n\n".join(parts)
+
+
+def threads(results):
+    """Lists the busiest thread pools in the last round of a saturated and of an idle cluster."""
+    table = {title: {(each["system"], each["client"]): [each] for each in results if each["row"] == row}
+             for row, title in (("flat-out", ROWS["flat-out"].title), ("idle", "idle"))}
+    return markdown("", table, lambda rounds: ", ".join(rounds[0]["threads"].split("; ")[:5]))
+
+
+def describe_rounds(results):
+    counts = sorted(set(Counter((each["row"], each["system"], each["client"]) for each in results).values()))
+    if counts == [1]:
+        return "Each figure is from **one round**. On a shared machine, rounds often differ by a third."
+    return f"A figure is the median of {' or '.join(map(str, counts))} rounds, followed by their range."
 
 
 def losses(results):
@@ -200,29 +252,31 @@ def losses(results):
     return "\n".join(head + lines) if lines else "In none of these rows."
 
 
-def chart(section, table, pairs):
-    """Draws a bar for each median, and a line for its range."""
-    left, width, bar = 210, 500, 14
-    scale = width / (max(max(values(rounds, section.field)) for row in table.values() for rounds in row.values()) or 1)
+def chart(section, table, all_pairs):
+    """Draws a bar for each median, and a line for its range. Each row has its own scale."""
+    left, width, bar = 220, 480, 14
+    pairs = series_of(table)
+    colors = dict(zip(all_pairs, cycle(COLORS)))
     shapes = [f'<text x="10" y="20" font-weight="bold">{section.title}: {section.unit}</text>']
     y = 34
     for index, pair in enumerate(pairs):
         x, y = left + index % 2 * width // 2, 34 + index // 2 * 18
-        shapes.append(f'<rect x="{x}" y="{y}" width="12" height="12" fill="{COLORS[index % len(COLORS)]}"/>')
+        shapes.append(f'<rect x="{x}" y="{y}" width="12" height="12" fill="{colors[pair]}"/>')
         shapes.append(f'<text x="{x + 18}" y="{y + 11}">{escape(label(pair))}</text>')
     y += 2 * bar
     for title, row in table.items():
         shapes.append(f'<text x="{left - 10}" y="{y + bar * len(pairs) // 2 + 4}" text-anchor="end">{title}</text>')
-        for index, pair in enumerate(pairs):
+        scale = width / (max(max(values(rounds, section.field)) for rounds in row.values()) or 1)
+        for pair in pairs:
             if figures := values(row.get(pair, []), section.field):
                 low, middle, high = (scale * pick(figures) for pick in (min, median, max))
                 shapes += [
-                    f'<rect x="{left}" y="{y}" width="{middle:.0f}" height="{bar - 2}" fill="{COLORS[index % len(COLORS)]}"/>',
+                    f'<rect x="{left}" y="{y}" width="{middle:.0f}" height="{bar - 2}" fill="{colors[pair]}"/>',
                     f'<path d="M{left + low:.0f} {y + bar // 2 - 1}H{left + high:.0f}" stroke="black"/>',
                     f'<text x="{left + high + 6:.0f}" y="{y + bar - 4}">{number(median(figures))}</text>']
             y += bar
         y += bar
-    size = f'width="{left + width + 50}" height="{y}"'
+    size = f'width="{left + width + 60}" height="{y}"'
     return "\n".join([f'<svg xmlns="http://www.w3.org/2000/svg" {size} font-family="sans-serif" font-size="12">',
                       f'<rect {size} fill="white"/>', *shapes, "</svg>\n"])
 
@@ -230,7 +284,7 @@ def chart(section, table, pairs):
 def summary(results):
     """Draws the README's chart: the medians of a few rows, with Kafka's client on every system."""
     systems = {"raftlog": "raftlog, with fsync", **KAFKAS}
-    left, panel, longest, top, line = 156, 200, 136, 56, 24
+    left, panel, longest, top, line = 156, 200, 130, 56, 24
     width, height = left + panel * len(SUMMARY) + 4, top + line * len(systems) + 30
     shapes = [f'<rect class="card" x="0.5" y="0.5" width="{width - 1}" height="{height - 1}" rx="6"/>']
     shapes += [f'<text x="16" y="{top + line * index + 13}">{name}</text>' for index, name in enumerate(systems.values())]
@@ -260,7 +314,6 @@ def write(file, directory):
     def distinct(field, systems=None):
         return " and ".join(sorted({each[field] for each in results if not systems or each["system"] in systems}))
 
-    rounds = Counter((each["row"], each["system"], each["client"]) for each in results).values()
     (directory / "benchmarks").mkdir(parents=True, exist_ok=True)
     (directory / "benchmarks" / "results.csv").write_text(file.read_text())
     for section in SECTIONS:
@@ -271,4 +324,4 @@ def write(file, directory):
     (directory / "benchmarks.md").write_text(PAGE.format(
         raftlog=distinct("version", ["raftlog"]), kafka=distinct("version", KAFKAS), dates=distinct("date"),
         machine=distinct("machine"), step=distinct("step_s"), gain=MAX_GAIN, compilers=MAX_COMPILER_SHARE,
-        rounds=" or ".join(map(str, sorted(set(rounds)))), losses=losses(results), tables=tables(results, charts=True)))
+        rounds=describe_rounds(results), threads=threads(results), losses=losses(results), tables=tables(results, charts=True)))

@@ -13,33 +13,55 @@ MAX_FOREIGN_SHARE = 0.15
 
 
 class Row(NamedTuple):
-    """One workload. Without keys the producer chooses the partitions, and without a rate it writes as fast as it can."""
+    """One workload with at most one producer. It chooses the partitions, and without a rate it writes as fast as it can."""
 
     title: str
     command: str = "produce"
     partitions: int = 8
-    size: int = 1024
-    batch: int = 64 << 10
-    keys: int = 0
     rate: int = 0
     tls: bool = False
 
     @property
-    def has_load(self):
-        return self.command in ("produce", "consume")
+    def arguments(self):
+        return [self.rate]
+
+    @property
+    def is_paced(self):
+        return self.rate > 0
+
+
+class EverydayRow(NamedTuple):
+    """A workload of Kafka's client with its defaults, keys, and a consumer at the tail. Load.java has the modes."""
+
+    title: str
+    mode: str
+    producers: int = 1
+    codec: str = "none"
+
+    command = "everyday"
+    partitions = 48
+    tls = False
+
+    @property
+    def arguments(self):
+        return [self.mode, self.producers, self.codec]
+
+    @property
+    def is_paced(self):
+        return self.mode == "PACED"
 
 
 ROWS = {
+    "flat-out": EverydayRow("one producer at full speed", "ASYNCHRONOUS"),
+    "lz4": EverydayRow("one producer at full speed, lz4", "ASYNCHRONOUS", codec="lz4"),
+    "synchronous": EverydayRow("32 synchronous producers", "SYNCHRONOUS", 32),
+    "fleet": EverydayRow("20 producers, 50 records/s each", "PACED", 20),
+    "transactions-16": EverydayRow("16 transactional producers", "TRANSACTIONAL", 16),
+    "transactions-1": EverydayRow("one transactional producer", "TRANSACTIONAL"),
     "8-partitions": Row("8 partitions"),
-    "large-batches": Row("batches of 1 MiB", batch=1 << 20),
-    "small-records": Row("records of 100 B", size=100),
-    "64-partitions": Row("64 partitions", partitions=64),
     "512-partitions": Row("512 partitions", partitions=512),
-    "keys": Row("64 partitions, random keys", partitions=64, keys=1_000_000),
     "1000-a-second": Row("1,000 records/s, one partition", partitions=1, rate=1_000),
-    "10000-a-second": Row("10,000 records/s", rate=10_000),
     "read": Row("8 partitions", "consume"),
-    "read-small-records": Row("records of 100 B", "consume", size=100),
     "idle": Row("1,000 partitions", "idle", partitions=1_000),
     "failover": Row("1,000 partitions, one node killed", "failover", partitions=1_000),
     "restart": Row("1,000 partitions, all killed", "restart", partitions=1_000),
