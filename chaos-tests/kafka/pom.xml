@@ -15,6 +15,8 @@
        need them on their class path. -->
   <properties>
     <surefire.distribution>${project.basedir}/../../tools/target/dist</surefire.distribution>
+    <!-- These tests run nodes, brokers and clients as processes, and some measure a quota in real time. -->
+    <forkCount>1</forkCount>
     <!-- This module has only tests. -->
     <jar.skipIfEmpty>true</jar.skipIfEmpty>
     <maven.install.skip>true</maven.install.skip>

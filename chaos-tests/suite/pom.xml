@@ -13,6 +13,8 @@
 
   <properties>
     <surefire.distribution>${project.basedir}/../../tools/target/dist</surefire.distribution>
+    <!-- One cluster under load saturates two cores. -->
+    <forkCount>1</forkCount>
     <!-- This module has only tests. -->
     <jar.skipIfEmpty>true</jar.skipIfEmpty>
     <maven.install.skip>true</maven.install.skip>
