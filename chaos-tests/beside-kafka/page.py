@@ -44,6 +44,7 @@ matches that guarantee. *Kafka, page cache* has Kafka's default, which acknowled
 ## Where the nodes' time goes
 
 The busiest thread pools, as shares of the nodes' CPU time. The [raw results](benchmarks/results.csv) have them for each row.
+Linux shortens the names: `n@group` are the threads of single Raft groups, and `data-plane-kafk` are Kafka's request threads.
 
 {threads}
 
@@ -53,7 +54,7 @@ The busiest thread pools, as shares of the nodes' CPU time. The [raw results](be
 |---|---|---|
 | `min.insync.replicas=2` | `acks=all` then needs a majority, as in raftlog | no thread of an idle broker takes more with it |
 | `log.flush.interval.messages=1` | only in *Kafka with fsync* | none while idle. Under load, the request handlers (`data-plane-kafk`) and the replica fetchers force the log |
-| `process.roles=broker,controller` | both systems run in three processes | the pools `kafka-raft-io` and `quorum-controll` |
+| `process.roles=broker,controller` | both systems run in three processes | `kafka-raft-io` and `quorum-controll` take about 1 % of a busy node's time, and a tenth of an idle node's |
 
 All other settings are addresses and directories.
 
@@ -125,7 +126,7 @@ SECTIONS = [
 # The panels of the README's chart: a title, a unit, a row and a field.
 SUMMARY = [
     ("One producer at full speed", "records/s, more is better", "flat-out", "records_s"),
-    ("16 transactional producers", "records/s, more is better", "transactions-16", "records_s"),
+    ("20 producers, send to poll", "median ms, less is better", "fleet", "p50_ms"),
     ("Outage, one node killed", "s, less is better; 1,000 partitions", "failover", "seconds"),
     ("Outage, all nodes killed", "s, less is better; 1,000 partitions", "restart", "seconds"),
 ]
@@ -216,7 +217,8 @@ def tables(results, charts):
             if section.field == "mb_s":
                 parts.append(markdown("CPU seconds a GB, nodes + client", table, cpu))
     if any(map(is_cold, results)):
-        parts.append("† The warm-up of a round reached its time limit.")
+        parts.append("† The warm-up of a round reached its time limit, so the figure may understate that system. "
+                     "The raw results have the JIT compilers' share.")
     if any(map(is_disturbed, results)):
         parts.append(f"‡ In a round, more than {MAX_FOREIGN_SHARE:.0%} of the machine went to neither the nodes nor the client. "
                      "That includes the kernel's writeback threads, and time that the machine's host took.")
@@ -297,7 +299,7 @@ def summary(results):
             shapes += [f'<rect class="{"theirs" if index else "ours"}" x="{x}" y="{y}" width="{length}" height="17" rx="2"/>',
                        f'<text x="{x + length + 6}" y="{y + 13}">{number(figure)}</text>']
     kafka = next(each for each in results if each["system"] in KAFKAS)
-    shapes.append(f'<text class="note" x="16" y="{height - 13}">Kafka {kafka["version"]}, and its Java client on all three. '
+    shapes.append(f'<text class="note" x="16" y="{height - 13}">Kafka {kafka["version"]}, and its Java client with default settings on all three. '
                   f'Three nodes and the client share one machine with {escape(kafka["machine"])}.</text>')
     return "\n".join([f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}" '
                       'font-family="Helvetica, Arial, sans-serif" font-size="13">', SUMMARY_STYLE, *shapes, "</svg>\n"])
