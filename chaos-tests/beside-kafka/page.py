@@ -125,8 +125,8 @@ SECTIONS = [
 
 # The panels of the README's chart: a title, a unit, a row and a field.
 SUMMARY = [
-    ("One producer at full speed", "records/s, more is better", "flat-out", "records_s"),
-    ("20 producers, send to poll", "median ms, less is better", "fleet", "p50_ms"),
+    ("Rate of one producer", "records/s, more is better", "flat-out", "records_s"),
+    ("Latency, 20 producers", "median ms from send to poll", "fleet", "p50_ms"),
     ("Outage, one node killed", "s, less is better; 1,000 partitions", "failover", "seconds"),
     ("Outage, all nodes killed", "s, less is better; 1,000 partitions", "restart", "seconds"),
 ]
@@ -299,7 +299,7 @@ def summary(results):
             shapes += [f'<rect class="{"theirs" if index else "ours"}" x="{x}" y="{y}" width="{length}" height="17" rx="2"/>',
                        f'<text x="{x + length + 6}" y="{y + 13}">{number(figure)}</text>']
     kafka = next(each for each in results if each["system"] in KAFKAS)
-    shapes.append(f'<text class="note" x="16" y="{height - 13}">Kafka {kafka["version"]}, and its Java client with default settings on all three. '
+    shapes.append(f'<text class="note" x="16" y="{height - 13}">Kafka {kafka["version"]}, and its Java producer with default settings. '
                   f'Three nodes and the client share one machine with {escape(kafka["machine"])}.</text>')
     return "\n".join([f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}" '
                       'font-family="Helvetica, Arial, sans-serif" font-size="13">', SUMMARY_STYLE, *shapes, "</svg>\n"])
