@@ -30,6 +30,7 @@
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <maven.compiler.release>17</maven.compiler.release>
     <skipTests>false</skipTests>
+    <jar.skipIfEmpty>false</jar.skipIfEmpty>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <ratis.version>3.3.0</ratis.version>
@@ -444,6 +445,7 @@
           <artifactId>maven-jar-plugin</artifactId>
           <version>3.4.2</version>
           <configuration>
+            <skipIfEmpty>${jar.skipIfEmpty}</skipIfEmpty>
             <archive>
               <manifest>
                 <!-- A node reads its version from the jar it runs from. -->
