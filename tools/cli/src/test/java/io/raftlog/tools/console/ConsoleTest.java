@@ -180,6 +180,20 @@ class ConsoleTest {
                 .hasSizeLessThan(200_000);
     }
 
+    @Test
+    void aConnectionOutlivesARequestWhoseBodyIsIgnored() throws Exception {
+        URI server = URI.create(console.url(Access.CHANGE));
+        String head = "GET /topics HTTP/1.1\r\nHost: localhost\r\n";
+        String requests =
+                head + "Content-Length: 200000\r\n\r\n" + "x".repeat(200_000) + head + "Connection: close\r\n\r\n";
+        try (var socket = new Socket(server.getHost(), server.getPort())) {
+            socket.getOutputStream().write(requests.getBytes(UTF_8));
+
+            assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8))
+                    .containsSubsequence("HTTP/1.1 200", "</html>", "HTTP/1.1 200", "</html>");
+        }
+    }
+
     private static String get(String path, String host) throws IOException {
         URI server = URI.create(console.url(Access.CHANGE));
         try (var socket = new Socket(server.getHost(), server.getPort())) {

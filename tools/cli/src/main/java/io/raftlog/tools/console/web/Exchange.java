@@ -13,6 +13,7 @@ import io.raftlog.tools.cli.output.ErrorReport;
 import io.raftlog.tools.console.watch.ClusterSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.time.Duration;
@@ -97,6 +98,9 @@ public final class Exchange {
         } catch (Exception e) {
             response = failure(e);
         }
+        // Closing a connection with unread bytes resets it, and the client may then lose the response. The server's
+        // request timeout bounds this read.
+        http.getRequestBody().transferTo(OutputStream.nullOutputStream());
         if (response instanceof Response.Streamed streamed) {
             try {
                 sendHeaders(200, streamed.contentType(), streamed.headers(), 0);
