@@ -110,6 +110,7 @@ final class BackgroundTasks implements AutoCloseable {
                 storage.replicas(),
                 storage.directory().newReplicas(),
                 consensus.reports()::report,
+                partition -> consensus.liveness().leaders().find(partition).isPresent(),
                 System::nanoTime);
         node.notices().add(reconciler::notices);
         this.reconcileTask = node.tasks().create("reconciler", () -> reconcile(reconciler));

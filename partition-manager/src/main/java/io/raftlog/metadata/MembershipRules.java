@@ -181,8 +181,8 @@ final class MembershipRules {
                     "node " + nodeId + " holds no replica of " + draft.before().nameOf(partition),
                     "see the replicas: raftlog partition list");
         }
-        if (step != null && membership.isPaused(step)) {
-            // A pause does not expire, so the damaged replica must not wait for this move.
+        if (step != null && (membership.isPaused(step) || step.needsVoteOf(nodeId))) {
+            // This step may never end, so the replica must not wait for it.
             moves.rebuildBefore(step, nodeId);
             return moves.settled();
         }

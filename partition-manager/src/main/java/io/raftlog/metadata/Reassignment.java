@@ -128,6 +128,14 @@ public record Reassignment(
         return phase == Phase.QUEUED && (reason.isRepair() || reason == Reason.BALANCE);
     }
 
+    /**
+     * Whether this rebuild cannot remove its replica without the vote of another one, on the given node. If that one is lost, it
+     * must be rebuilt first.
+     */
+    public boolean needsVoteOf(int nodeId) {
+        return phase == Phase.REMOVING && !involves(nodeId) && target.size() == 3;
+    }
+
     Reassignment withReason(Reason changed) {
         return new Reassignment(partition, target, incoming, outgoing, phase, term, obsolete, changed);
     }

@@ -109,8 +109,11 @@ final class RegistrationRules {
             if (reassignment.isRebuild() && isIncoming) {
                 moves.reassign(reassignment.in(Reassignment.Phase.REMOVING));
             } else if (isIncoming || draft.holds(reassignment.partition(), nodeId)) {
-                replaceable &= reassignment.phase() == Reassignment.Phase.QUEUED;
-                if (reassignment.phase() == Reassignment.Phase.QUEUED
+                // Other changes may need this node's replicas, so it must not wait for them. The start gate keeps its
+                // empty
+                // replica from voting meanwhile.
+                replaceable &= !reassignment.isRecovery();
+                if ((reassignment.phase() == Reassignment.Phase.QUEUED && !reassignment.isRebuild())
                         || (isIncoming && reassignment.phase() == Reassignment.Phase.ADDING)) {
                     moves.cancel(reassignment);
                 }
@@ -119,7 +122,9 @@ final class RegistrationRules {
         if (replaceable) {
             draft.replaceDirectory(node);
             for (PartitionId partition : draft.partitionsOn(nodeId)) {
-                if (draft.membership().reassignment(partition).isEmpty()) {
+                // A single replica has no source for a rebuild. It serves again if its directory comes back.
+                if (draft.membership().reassignment(partition).isEmpty()
+                        && draft.replicas(partition).size() > 1) {
                     moves.rebuild(partition, nodeId);
                 }
             }

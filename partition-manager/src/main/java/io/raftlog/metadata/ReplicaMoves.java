@@ -138,8 +138,8 @@ final class ReplicaMoves {
     }
 
     /**
-     * Starts a rebuild in place of a queued move. An operator's move continues afterwards. The planner makes any other
-     * again.
+     * Starts a rebuild in place of a step that waits. An operator's move continues afterwards. The planner or the damaged
+     * replica's node requests any other again.
      */
     void rebuildBefore(Reassignment queued, int nodeId) {
         if (queued.reason() == Reassignment.Reason.REQUESTED) {

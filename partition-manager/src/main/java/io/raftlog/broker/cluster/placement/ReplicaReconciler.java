@@ -65,6 +65,7 @@ public final class ReplicaReconciler {
     private final LocalReplicas replicas;
     private final NewReplicas newReplicas;
     private final Consumer<Command> reports;
+    private final Predicate<PartitionId> hasLeader;
     private final LongSupplier nanoTime;
     private final FullPass fullPass = new FullPass();
 
@@ -95,6 +96,7 @@ public final class ReplicaReconciler {
     /**
      * @param latest the current metadata
      * @param reports receives the commands that report the progress of replicas that are being added or removed
+     * @param hasLeader whether another node leads a partition
      */
     public ReplicaReconciler(
             int nodeId,
@@ -104,7 +106,9 @@ public final class ReplicaReconciler {
             LocalReplicas replicas,
             NewReplicas newReplicas,
             Consumer<Command> reports,
+            Predicate<PartitionId> hasLeader,
             LongSupplier nanoTime) {
+        this.hasLeader = hasLeader;
         this.nanoTime = nanoTime;
         this.nodeId = nodeId;
         this.reports = reports;
@@ -383,7 +387,8 @@ public final class ReplicaReconciler {
         boolean due = image.membership()
                 .reassignment(quarantined)
                 .filter(step -> !image.membership().isPaused(step))
-                .map(step -> step.incoming() == nodeId)
+                // A group with a leader still has the vote of the replica that is being removed, so the two can swap.
+                .map(step -> step.incoming() == nodeId || (step.needsVoteOf(nodeId) && hasLeader.test(quarantined)))
                 .orElseGet(() -> members(quarantined, image).size() > 1);
         if (due) {
             reports.accept(Commands.rebuildReplica(quarantined, nodeId));

@@ -90,6 +90,7 @@ class NewReplicasProperties {
                     new NoFiles(),
                     new NewReplicas(new LocalDisk(), file),
                     reports::add,
+                    partition -> true,
                     () -> nowNanos);
         }
 

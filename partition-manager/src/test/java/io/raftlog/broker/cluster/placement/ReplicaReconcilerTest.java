@@ -63,6 +63,7 @@ class ReplicaReconcilerTest {
                 files,
                 new NewReplicas(new LocalDisk(), folder.resolve("new")),
                 reports::add,
+                partition -> true,
                 () -> nowNanos);
     }
 
