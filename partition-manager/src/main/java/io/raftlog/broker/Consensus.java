@@ -195,6 +195,7 @@ record Consensus(
                                 voters,
                                 node.images()::latest,
                                 storage.generation(),
+                                storage.epochs(),
                                 node.security())),
                 groupId -> {
                     if (!groupId.equals(metadataGroupId)) {

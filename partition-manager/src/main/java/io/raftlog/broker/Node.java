@@ -136,7 +136,7 @@ public final class Node implements AutoCloseable {
 
     /**
      * Whether the caller must start the stopped node again. A node needs a restart after the metadata has been
-     * recovered from a lost majority.
+     * recovered from a lost majority, and after its data directory has turned out to be stale.
      */
     public boolean needsRestart() {
         return recovery.ended().isDone() && !recovery.ended().isCompletedExceptionally() && !closed;

@@ -1,7 +1,9 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.cluster.recovery.EpochExchange;
 import io.raftlog.broker.cluster.recovery.LostMajorityCheck;
 import io.raftlog.broker.cluster.recovery.RecoveryCoordinator;
+import io.raftlog.broker.cluster.recovery.RollbackGuard;
 import io.raftlog.broker.cluster.recovery.Survivor;
 import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.storage.Generation;
@@ -10,7 +12,7 @@ import io.raftlog.raft.RaftMember;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The components with which a node detects a lost majority, and recovers from it.
+ * The components with which a node detects a lost majority or a stale data directory, and recovers from it.
  *
  * <p>Thread-safe.
  *
@@ -19,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 record Recovery(
         RecoveryCoordinator coordinator,
         LostMajorityCheck check,
+        EpochExchange epochs,
         OrphanedTransactions orphans,
         PeriodicTask orphansTask,
         CompletableFuture<?> ended) {
@@ -26,6 +29,17 @@ record Recovery(
     static Recovery start(NodeContext node, Storage storage, Consensus consensus) {
         int nodeId = node.config().nodeId();
         Generation generation = storage.generation();
+        var epochs = new EpochExchange(nodeId, storage.epochs(), consensus.metadata());
+        PeriodicTask exchange = node.resources().add(node.tasks().create("directory-epochs", epochs::run));
+        node.resources().add(epochs.serve(exchange::wake));
+        exchange.wake();
+        var rollbacks = new RollbackGuard(
+                nodeId, storage.directory(), storage.epochs(), epochs, consensus.metadata(), storage.replicas());
+        node.notices().add(rollbacks::notices);
+        node.resources()
+                .add(node.tasks().create("rollback-guard", rollbacks::run))
+                .wake();
+
         var check = new LostMajorityCheck(nodeId, consensus.metadata(), generation);
         node.notices().addFirst(check::notices);
         node.resources().add(check.serve());
@@ -51,19 +65,21 @@ record Recovery(
         return new Recovery(
                 new RecoveryCoordinator(nodeId, consensus.metadata(), survivor, generation, node.clock()),
                 check,
+                epochs,
                 orphans,
                 node.resources().add(node.tasks().create("orphaned-transactions", orphans::run)),
-                CompletableFuture.anyOf(survivor.restart(), generation.fenced()));
+                CompletableFuture.anyOf(survivor.restart(), rollbacks.restart(), generation.fenced()));
     }
 
     /**
      * Asks the other nodes whether a recovery has excluded this node. Must be called after the node has registered, and
-     * before it serves clients. Blocks for up to two seconds. A successful registration does not rule that out, because
+     * before it serves clients. Blocks for up to four seconds. A successful registration does not rule that out, because
      * the nodes that a recovery has excluded can still form a quorum among themselves. This call is the last chance to
      * fence such a node before it serves clients.
      */
     void registered() {
         check.callAll();
+        epochs.registered();
         orphansTask.wake();
     }
 }

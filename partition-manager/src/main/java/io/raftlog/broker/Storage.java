@@ -5,6 +5,7 @@ import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNotes;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
+import io.raftlog.broker.storage.DirectoryEpochs;
 import io.raftlog.broker.storage.DiskSpaceGuard;
 import io.raftlog.broker.storage.Generation;
 import io.raftlog.broker.storage.HaltHistory;
@@ -39,6 +40,7 @@ import java.util.function.Function;
 record Storage(
         DataDirectory directory,
         Generation generation,
+        DirectoryEpochs epochs,
         HaltHistory halts,
         FailStop failStop,
         DiskSpaceGuard space,
@@ -92,6 +94,7 @@ record Storage(
         node.measure(HeapShare.PRODUCERS, state::producerBytes);
         node.measure(HeapShare.ABORTED_TRANSACTIONS, state::abortedBytes);
         node.measure(HeapShare.SEGMENTS, () -> ReplicaStateLimits.segmentBytes(replicas));
-        return new Storage(directory, generation, halts, failStop, space, replicas, state);
+        var epochs = new DirectoryEpochs(new LocalDisk(), directory.raft());
+        return new Storage(directory, generation, epochs, halts, failStop, space, replicas, state);
     }
 }

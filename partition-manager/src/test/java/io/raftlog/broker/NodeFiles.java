@@ -74,6 +74,20 @@ record NodeFiles(Path root) {
         Files.delete(root.resolve("raft/clean-shutdown"));
     }
 
+    /** Copies the data directory of a stopped node, for {@link #restoreSnapshot}. */
+    void takeSnapshot() throws IOException {
+        copy(root, snapshot());
+    }
+
+    void restoreSnapshot() throws IOException {
+        wipe();
+        Files.move(snapshot(), root);
+    }
+
+    private Path snapshot() {
+        return Path.of(root + ".snapshot");
+    }
+
     private static void copy(Path from, Path to) throws IOException {
         try (Stream<Path> files = Files.walk(from)) {
             for (Path file : files.toList()) {

@@ -218,6 +218,16 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
+    /** Starts the nodes again that have stopped to restart, as {@code raftlog server start} does. */
+    void supervise() throws NodeStartException {
+        for (int nodeId : runningIds()) {
+            if (node(nodeId).needsRestart()) {
+                stop(nodeId);
+                launch(nodeId);
+            }
+        }
+    }
+
     void restartAll() throws Exception {
         close();
         start();

@@ -68,4 +68,23 @@ public interface ClusterNodes {
     default Optional<String> refusal(int nodeId, long generation) {
         return Optional.empty();
     }
+
+    /** The highest epoch that another node's data directory has announced. It is sent in each handshake with that node. */
+    default DirectoryEpoch epochOf(int nodeId) {
+        return DirectoryEpoch.NONE;
+    }
+
+    /**
+     * Whether this node's data directory is older than another node remembers. The connection is then refused.
+     *
+     * @param outgoing whether this node chose the address, so that the claim is trustworthy enough to act on
+     */
+    default boolean isStale(int nodeId, DirectoryEpoch remembered, boolean outgoing) {
+        return false;
+    }
+
+    /** Whether this node's replicas may grant and request votes now. */
+    default boolean mayVote() {
+        return true;
+    }
 }

@@ -1,6 +1,7 @@
 package io.raftlog.raft;
 
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -37,6 +38,7 @@ public final class GroupActivity {
     private final Map<UUID, Long> usedAtNanos = new ConcurrentHashMap<>();
     private final List<Consumer<UUID>> listeners = new CopyOnWriteArrayList<>();
     private final Set<UUID> changed = ConcurrentHashMap.newKeySet();
+    private final Map<UUID, String> diverged = new ConcurrentHashMap<>();
     private volatile Consumer<WonElection> electionListener = election -> {};
     private volatile Consumer<UUID> heartbeatListener = group -> {};
 
@@ -133,7 +135,18 @@ public final class GroupActivity {
         leadershipChanged(group);
     }
 
+    /** Records that the local replica has committed entries that its leader lacks. It accepts no more entries. */
+    public void diverged(UUID group, String reason) {
+        diverged.putIfAbsent(group, reason);
+    }
+
+    /** A live view of the open groups that have diverged, each with the reason. */
+    public Map<UUID, String> diverged() {
+        return Collections.unmodifiableMap(diverged);
+    }
+
     public void closed(UUID group) {
+        diverged.remove(group);
         forgetLeader(group);
         leadershipChanged(group);
     }

@@ -133,6 +133,11 @@ public enum ErrorCode {
             "The cluster was recovered without this node, whose data belongs to an abandoned history."),
     TRANSACTION_OUTCOME_LOST(
             4042, false, NO_REQUEST, "A recovery has aborted a transaction that may have been committed."),
+    REPLICA_DIVERGED(
+            4043,
+            false,
+            NO_REQUEST,
+            "A replica had committed entries that the others have lost. Its files are kept aside."),
     NODE_DOWN(
             4050,
             false,

@@ -1,9 +1,11 @@
 package io.raftlog.broker.cluster;
 
 import io.raftlog.broker.cluster.feed.KnownVoters;
+import io.raftlog.broker.storage.DirectoryEpochs;
 import io.raftlog.broker.storage.Generation;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.DirectoryEpoch;
 import io.raftlog.raft.PeerSecurity;
 import io.raftlog.raft.RaftMember;
 import java.util.List;
@@ -25,6 +27,7 @@ public record KnownNodes(
         KnownVoters voters,
         Supplier<MetadataImage> images,
         Generation fence,
+        DirectoryEpochs epochs,
         PeerSecurity security)
         implements ClusterNodes {
     @Override
@@ -59,5 +62,23 @@ public record KnownNodes(
     @Override
     public Optional<String> refusal(int nodeId, long generation) {
         return fence.refusal(generation);
+    }
+
+    @Override
+    public DirectoryEpoch epochOf(int nodeId) {
+        return epochs.of(nodeId);
+    }
+
+    @Override
+    public boolean isStale(int nodeId, DirectoryEpoch remembered, boolean outgoing) {
+        if (outgoing) {
+            epochs.rememberedBy(nodeId, remembered);
+        }
+        return epochs.isBefore(nodeId, remembered);
+    }
+
+    @Override
+    public boolean mayVote() {
+        return epochs.isTrusted();
     }
 }

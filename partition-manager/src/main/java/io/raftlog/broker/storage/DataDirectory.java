@@ -20,6 +20,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -44,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  * metadata/          the latest snapshot of the metadata
  * partitions/UUID/   the log of a partition and its checkpoint; with a suffix: a copy that will replace it
  * abandoned/         the files of replicas that a recovery from a lost majority could not use; never deleted
+ * diverged/          the files of replicas whose committed entries the others lack; only an operator deletes them
  * trash/             partitions of deleted topics, until their files are deleted
  * </pre>
  *
@@ -58,6 +60,8 @@ public final class DataDirectory implements AutoCloseable {
     private static final String OBSERVER = "observer";
     private static final String METADATA = "metadata";
     private static final String ABANDONED = "abandoned";
+    private static final String DIVERGED = "diverged";
+    private static final String NEW_REPLICAS = "new-replicas";
 
     private final Path root;
     private final FileChannel lock;
@@ -124,7 +128,13 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public NewReplicas newReplicas() {
-        return new NewReplicas(new LocalDisk(), root.resolve("new-replicas"));
+        return new NewReplicas(new LocalDisk(), root.resolve(NEW_REPLICAS));
+    }
+
+    /** Makes the next start treat no replica as new, because a stale directory has forgotten which ones were opened. */
+    public void forgetNewReplicas() throws IOException {
+        Files.deleteIfExists(root.resolve(NEW_REPLICAS));
+        sync(root);
     }
 
     /** Whether this node was added to an existing cluster. */
@@ -271,11 +281,31 @@ public final class DataDirectory implements AutoCloseable {
      * replica does not change, and the call can be repeated.
      */
     public void keep(PartitionId id, long term) throws IOException {
-        Path kept = root.resolve(abandoned(id, term));
-        OwnerOnly.createDirectory(root.resolve(ABANDONED));
+        link(partition(id), root.resolve(abandoned(id, term)));
+    }
+
+    /**
+     * Like {@link #keep}, for a replica that has diverged.
+     *
+     * @param id empty for the metadata
+     * @param index the replica's last Raft index, which tells two such events apart
+     */
+    public void keepDiverged(Optional<PartitionId> id, long index) throws IOException {
+        String name = id.map(partition -> partition.asUuid().toString()).orElse(METADATA);
+        link(id.map(this::partition).orElse(metadata()), diverged().resolve(name + "-" + index));
+    }
+
+    /** The directory with the copies of {@link #keepDiverged}. It need not exist. */
+    public Path diverged() {
+        return root.resolve(DIVERGED);
+    }
+
+    private void link(Path replica, Path kept) throws IOException {
+        Path parent = Objects.requireNonNull(kept.getParent());
+        OwnerOnly.createDirectory(parent);
         OwnerOnly.createDirectory(kept);
-        if (Files.exists(partition(id))) {
-            try (DirectoryStream<Path> files = Files.newDirectoryStream(partition(id), Files::isRegularFile)) {
+        if (Files.exists(replica)) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(replica, Files::isRegularFile)) {
                 for (Path file : files) {
                     Path link = kept.resolve(file.getFileName());
                     if (!Files.exists(link)) {
@@ -285,7 +315,7 @@ public final class DataDirectory implements AutoCloseable {
             }
         }
         sync(kept);
-        sync(root.resolve(ABANDONED));
+        sync(parent);
         sync(root);
     }
 

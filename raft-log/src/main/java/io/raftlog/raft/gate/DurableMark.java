@@ -133,6 +133,11 @@ public final class DurableMark implements AutoCloseable {
         onAdvance = listener;
     }
 
+    /** The last entry that is known to be committed and on this disk. */
+    public EntryPosition committed() {
+        return Objects.requireNonNull(latest.get()).entry();
+    }
+
     /** Raises the mark to an applied entry, in memory only. */
     public void advance(EntryPosition applied) {
         latest.updateAndGet(

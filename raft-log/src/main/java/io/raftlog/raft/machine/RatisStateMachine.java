@@ -20,6 +20,8 @@ import io.raftlog.raft.ratis.Proposal;
 import io.raftlog.raft.ratis.ProposalRouter;
 import io.raftlog.raft.ratis.RatisGroup;
 import io.raftlog.raft.transport.AppendValidator;
+import io.raftlog.raft.transport.InvalidMessageException;
+import io.raftlog.raft.transport.LogMatching;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.workaround.ClosingLeader;
 import io.raftlog.raft.workaround.ProposalPermits;
@@ -219,7 +221,28 @@ public class RatisStateMachine extends BaseStateMachine
 
     @Override
     public void validate(AppendEntriesRequestProto request) throws IOException {
-        new IncomingAppend(request, group().division(), getLastAppliedTermIndex()).validate(machine);
+        RaftServer.Division replica = group().division();
+        LogMatching.conflict(
+                        request,
+                        replica.getRaftLog(),
+                        mark.committed(),
+                        replica.getInfo().getCurrentTerm())
+                .ifPresent(entry -> diverged("its Raft log conflicts with " + entry + " of the leader"));
+        requireNotDiverged();
+        if (request.getEntriesCount() > 0) {
+            new IncomingAppend(request, replica, getLastAppliedTermIndex()).validate(machine);
+        }
+    }
+
+    private void diverged(String reason) {
+        activity.diverged(group().id(), reason);
+    }
+
+    private void requireNotDiverged() throws InvalidMessageException {
+        String reason = activity.diverged().get(group().id());
+        if (reason != null) {
+            throw new InvalidMessageException("the replica of group " + group().id() + " has diverged: " + reason);
+        }
     }
 
     /**
@@ -491,7 +514,9 @@ public class RatisStateMachine extends BaseStateMachine
      */
     private Optional<TermIndex> requestSeed(TermIndex firstInLog) {
         RaftPeerId leader = group().info().getLeaderId();
-        if (leader == null || firstInLog.getIndex() <= RaftLog.LEAST_VALID_LOG_INDEX) {
+        if (leader == null
+                || activity.diverged().containsKey(group().id())
+                || firstInLog.getIndex() <= RaftLog.LEAST_VALID_LOG_INDEX) {
             return Optional.empty();
         }
         // The seed must include all entries of the local log, because the leader may count them as replicated. The seed

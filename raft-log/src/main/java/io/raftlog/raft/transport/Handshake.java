@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.raft.DirectoryEpoch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -11,19 +12,29 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * int  node id
  * long generation
  * ...  cluster id, in UTF-8
+ * ...  unless there is none: a zero byte, and the remembered epoch
  * </pre>
  *
  * <p>Immutable.
  *
  * @param generation see {@link io.raftlog.raft.ClusterNodes#generation}
+ * @param remembered the epoch of the receiver's data directory that the sender remembers
  */
-record Handshake(String clusterId, int nodeId, long generation) {
+record Handshake(String clusterId, int nodeId, long generation, DirectoryEpoch remembered) {
     private static final int PREFIX_BYTES = Integer.BYTES + Long.BYTES;
+    private static final int SUFFIX_BYTES = 1 + DirectoryEpoch.BYTES;
     static final int MAX_BYTES = 1 << 10;
+
+    Handshake(String clusterId, int nodeId, long generation) {
+        this(clusterId, nodeId, generation, DirectoryEpoch.NONE);
+    }
 
     Frame.Payload toPayload() {
         ByteBuffer prefix = ByteBuffer.allocate(PREFIX_BYTES).putInt(nodeId).putLong(generation);
-        return new Frame.Payload.Bytes(ByteString.copyFrom(prefix.flip()).concat(ByteString.copyFromUtf8(clusterId)));
+        ByteString bytes = ByteString.copyFrom(prefix.flip()).concat(ByteString.copyFromUtf8(clusterId));
+        ByteBuffer suffix = remembered.writeTo(ByteBuffer.allocate(SUFFIX_BYTES).put((byte) 0));
+        return new Frame.Payload.Bytes(
+                remembered.equals(DirectoryEpoch.NONE) ? bytes : bytes.concat(ByteString.copyFrom(suffix.flip())));
     }
 
     static Handshake read(ByteString bytes) throws IOException {
@@ -31,7 +42,16 @@ record Handshake(String clusterId, int nodeId, long generation) {
             throw new IOException("malformed handshake: " + bytes.size() + " bytes");
         }
         ByteBuffer in = bytes.asReadOnlyByteBuffer();
-        var handshake = new Handshake(bytes.substring(PREFIX_BYTES).toStringUtf8(), in.getInt(), in.getLong());
+        int suffixAt = bytes.size() - SUFFIX_BYTES;
+        boolean hasSuffix = suffixAt >= PREFIX_BYTES && bytes.byteAt(suffixAt) == 0;
+        var handshake = new Handshake(
+                bytes.substring(PREFIX_BYTES, hasSuffix ? suffixAt : bytes.size())
+                        .toStringUtf8(),
+                in.getInt(),
+                in.getLong(),
+                hasSuffix
+                        ? DirectoryEpoch.read(bytes.substring(suffixAt + 1).asReadOnlyByteBuffer())
+                        : DirectoryEpoch.NONE);
         if (handshake.nodeId < 1 || handshake.generation < 0) {
             throw new IOException(
                     "malformed handshake: node " + handshake.nodeId + ", generation " + handshake.generation);

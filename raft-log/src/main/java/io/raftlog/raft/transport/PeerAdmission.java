@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -19,6 +20,7 @@ import org.slf4j.LoggerFactory;
 final class PeerAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAdmission.class);
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
+    private static final String STALE = "it remembers a later state of this node's data directory";
 
     private final ClusterNodes nodes;
     private final RaftServer server;
@@ -37,8 +39,20 @@ final class PeerAdmission {
         return tls;
     }
 
-    Handshake own() {
-        return new Handshake(nodes.clusterId(), ownId(), nodes.generation());
+    /** This node's handshake for the node with the given peer id. */
+    Handshake handshakeFor(String peer) {
+        return handshakeFor(PeerIds.parse(ByteString.copyFromUtf8(peer)));
+    }
+
+    private Handshake handshakeFor(int nodeId) {
+        return new Handshake(nodes.clusterId(), ownId(), nodes.generation(), nodes.epochOf(nodeId));
+    }
+
+    /** Throws unless this node's replicas may grant and request votes. */
+    void requireMayVote() throws IOException {
+        if (!nodes.mayVote()) {
+            throw new ServerNotReadyException("node " + ownId() + " is checking that its data directory is current");
+        }
     }
 
     int ownId() {
@@ -68,6 +82,9 @@ final class PeerAdmission {
         if (fenced.isPresent()) {
             throw new IOException(fenced.get());
         }
+        if (nodes.isStale(found.nodeId(), found.remembered(), /* outgoing= */ true)) {
+            throw new IOException(STALE);
+        }
     }
 
     /**
@@ -90,11 +107,15 @@ final class PeerAdmission {
             throw refuse(caller, unproven.get());
         }
         tls.trackAdmitted(socket);
-        socket.write(new Frame(FrameKind.REPLY, first.call(), own().toPayload()));
+        socket.write(new Frame(
+                FrameKind.REPLY, first.call(), handshakeFor(caller.nodeId()).toPayload()));
         if (!caller.clusterId().equals(nodes.clusterId())) {
             throw refuse(caller, "it belongs to cluster " + caller.clusterId());
         }
         requireAdmitted(caller, socket);
+        if (nodes.isStale(caller.nodeId(), caller.remembered(), /* outgoing= */ false)) {
+            throw refuse(caller, STALE);
+        }
         return caller;
     }
 

@@ -148,6 +148,7 @@ final class PeerCalls implements PeerListener.Handshakes {
                 var request = RaftMessages.parse(RequestVoteRequestProto.parser(), payload);
                 RaftMessages.check(
                         request, admit(caller, request.getServerRequest()).getCurrentTerm());
+                admission.requireMayVote();
                 yield runBlocking(request.getServerRequest(), () -> vote(request));
             }
             case START_ELECTION -> {
@@ -223,7 +224,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         try {
             return paused.run(group, () -> {
                 RaftServer.Division replica = server.getDivision(group);
-                if (append.getEntriesCount() > 0) {
+                if (append.getEntriesCount() > 0 || append.hasPreviousLog()) {
                     ((AppendValidator) replica.getStateMachine()).validate(append);
                 }
                 CompletableFuture<AppendEntriesReplyProto> reply =

@@ -50,7 +50,7 @@ final class PeerConnection {
      */
     void identify(PeerAdmission admission) throws IOException {
         try {
-            var reply = call(FrameKind.IDENTIFY, admission.own().toPayload());
+            var reply = call(FrameKind.IDENTIFY, admission.handshakeFor(name).toPayload());
             admission.checkReply(name, socket, PeerTransport.await(reply, FrameSocket.CONNECT_TIMEOUT_MS));
         } catch (IOException e) {
             close(e);

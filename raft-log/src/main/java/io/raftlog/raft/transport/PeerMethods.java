@@ -164,7 +164,10 @@ final class PeerMethods implements PeerPort {
         FrameSocket socket = admission.tls().connect(peers.addressOf(node));
         try {
             socket.setReadTimeout(readTimeout);
-            socket.write(new Frame(FrameKind.IDENTIFY, 0, admission.own().toPayload()));
+            socket.write(new Frame(
+                    FrameKind.IDENTIFY,
+                    0,
+                    admission.handshakeFor(node.toString()).toPayload()));
             admission.checkReply(node.toString(), socket, read(socket, FrameKind.REPLY, node.toString()));
             socket.write(Frame.ofText(FrameKind.STREAM, 0, method.name()));
             read(socket, FrameKind.REPLY, node.toString());

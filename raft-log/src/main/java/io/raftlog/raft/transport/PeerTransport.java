@@ -103,7 +103,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final PeerCalls calls;
     private final DurableVotes votes;
     private final GroupActivity activity;
-    private final PeerTls tls;
+    private final PeerAdmission admission;
     private final Peers peers;
     private final PeerMethods methods;
     private final ThrottledLog invalidReplies = new ThrottledLog(LOG::warn);
@@ -128,8 +128,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.heartbeatInterval = settings.heartbeatInterval();
         this.votes = settings.votes();
         this.activity = settings.activity();
-        var admission = new PeerAdmission(settings.nodes(), server);
-        this.tls = admission.tls();
+        this.admission = new PeerAdmission(settings.nodes(), server);
+
         this.peers = new Peers(settings.routes(), admission);
         this.methods = new PeerMethods(peers, admission);
         var number = new AtomicInteger();
@@ -157,7 +157,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     @Override
     public synchronized void start() throws IOException {
         blockingCalls.prestartAllCoreThreads();
-        listener = PeerListener.open(bind, tls, calls, budgets);
+        listener = PeerListener.open(bind, admission.tls(), calls, budgets);
         long period = Math.max(1, timeout.toMillis() / 4);
         timeoutExecutor.scheduleWithFixedDelay(this::closeStuck, period, period, TimeUnit.MILLISECONDS);
         long interval = heartbeatInterval.toMillis();
@@ -166,7 +166,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     private void closeStuck() {
         peers.closeUnresponsive(timeout);
-        tls.closeForbidden();
+        admission.tls().closeForbidden();
         methods.closeStreamsOfRemovedNodes();
         PeerListener listening = listener;
         if (listening != null) {
@@ -238,6 +238,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
         RaftGroupId group = groupOf(request);
         activity.leadershipChanged(group.getUuid());
+        admission.requireMayVote();
         if (request.getPreVote()) {
             return sendVoteRequest(request);
         }

@@ -261,6 +261,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             if (request == null && hasUnsentCommit()) {
                 request = newAnnouncement(nextIndex);
             }
+            if (request != null && getFollower().getMatchIndex() == RaftLog.INVALID_LOG_INDEX) {
+                request = LogMatching.withFingerprint(request, getRaftLog());
+            }
         } catch (IllegalStateException e) {
             // Ratis reads the follower's next index twice, and throws if a reply has changed it in between. In that
             // case the next attempt builds a new request.

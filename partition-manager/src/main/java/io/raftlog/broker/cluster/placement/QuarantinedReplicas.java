@@ -42,11 +42,17 @@ public final class QuarantinedReplicas {
     public Map<PartitionId, String> reasons() {
         var reasons = new HashMap<PartitionId, String>();
         groups.quarantined().forEach((group, reason) -> {
-            if (!group.equals(metadataGroup)) {
+            // An older copy of the data directory may have replicas that have left this node since.
+            if (!group.equals(metadataGroup) && !hasLeft(PartitionId.fromUuid(group))) {
                 reasons.put(PartitionId.fromUuid(group), reason);
             }
         });
         return reasons;
+    }
+
+    private boolean hasLeft(PartitionId partition) {
+        List<Integer> assigned = metadata.get().replicas(partition);
+        return !assigned.isEmpty() && !assigned.contains(nodeId);
     }
 
     /** Returns a notice for each replica that is quarantined or being rebuilt. */

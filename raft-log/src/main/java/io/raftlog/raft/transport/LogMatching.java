@@ -1,0 +1,98 @@
+package io.raftlog.raft.transport;
+
+import io.raftlog.raft.EntryPosition;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.raftlog.RaftLog;
+
+/**
+ * Checks a leader's append against two properties of Raft (figure 3): entries with the same index and term are equal, and a
+ * leader has all committed entries. They fail only if replicas have forgotten entries or votes unnoticed. The follower may then
+ * hold the last copy of acknowledged records, which Raft would overwrite.
+ *
+ * <p>A forgotten vote lets two leaders use the same term, so terms alone do not show that two logs match. Until a follower
+ * has accepted an append, the leader therefore adds a fingerprint of the preceding command. It travels in the envelope's
+ * {@code timeoutMs}, which Ratis uses only for clients.
+ */
+public final class LogMatching {
+    private static final long UNKNOWN = 0;
+
+    private LogMatching() {}
+
+    static AppendEntriesRequestProto withFingerprint(AppendEntriesRequestProto append, RaftLog log) throws IOException {
+        long fingerprint = append.hasPreviousLog()
+                ? fingerprint(log, append.getPreviousLog().getIndex())
+                : UNKNOWN;
+        return append.toBuilder()
+                .setServerRequest(append.getServerRequest().toBuilder().setTimeoutMs(fingerprint))
+                .build();
+    }
+
+    /**
+     * Returns an entry of the leader that shows that the follower's log has diverged; empty if there is none.
+     *
+     * @param committed an entry that the follower knows to be committed
+     * @param currentTerm the follower's term, read after {@code committed}
+     */
+    public static Optional<EntryPosition> conflict(
+            AppendEntriesRequestProto append, RaftLog log, EntryPosition committed, long currentTerm)
+            throws IOException {
+        // The uncommitted entries of a deposed leader may differ from committed ones.
+        long through = append.getLeaderTerm() < currentTerm
+                ? Math.min(committed.index(), append.getLeaderCommit())
+                : committed.index();
+        var previous = new EntryPosition(
+                append.getPreviousLog().getTerm(), append.getPreviousLog().getIndex());
+        long claimed = append.getServerRequest().getTimeoutMs();
+        if (claimed != UNKNOWN && termAt(log, previous.index()) == previous.term()) {
+            long own = fingerprint(log, previous.index());
+            if (own != UNKNOWN && own != claimed) {
+                return Optional.of(previous);
+            }
+        }
+        if (previous.term() > 0 && previous.index() <= through && hasOtherTerm(log, previous, committed)) {
+            return Optional.of(previous);
+        }
+        for (LogEntryProto entry : append.getEntriesList()) {
+            if (entry.getIndex() > through) {
+                break;
+            }
+            var position = new EntryPosition(entry.getTerm(), entry.getIndex());
+            LogEntryProto own = log.get(entry.getIndex());
+            if (hasOtherTerm(log, position, committed) || (own != null && fingerprint(own) != fingerprint(entry))) {
+                return Optional.of(position);
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** A purged entry's term is unknown, but is not above that of a later entry. */
+    private static boolean hasOtherTerm(RaftLog log, EntryPosition entry, EntryPosition committed) throws IOException {
+        long term = termAt(log, entry.index());
+        return term == UNKNOWN ? entry.term() > committed.term() : term != entry.term();
+    }
+
+    private static long termAt(RaftLog log, long index) throws IOException {
+        LogEntryProto entry = log.get(index);
+        return entry == null ? UNKNOWN : entry.getTerm();
+    }
+
+    /** The fingerprint of the last command up to {@code index}, inclusive. Two histories have equal configuration entries. */
+    private static long fingerprint(RaftLog log, long index) throws IOException {
+        LogEntryProto entry = log.get(index);
+        while (entry != null && !entry.hasStateMachineLogEntry()) {
+            entry = log.get(entry.getIndex() - 1);
+        }
+        return entry == null ? UNKNOWN : fingerprint(entry);
+    }
+
+    private static long fingerprint(LogEntryProto entry) {
+        var crc = new CRC32C();
+        crc.update(entry.getStateMachineLogEntry().getClientId().asReadOnlyByteBuffer());
+        crc.update(entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
+        return crc.getValue() + 1;
+    }
+}
