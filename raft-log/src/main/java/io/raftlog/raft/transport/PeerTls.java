@@ -11,6 +11,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.security.cert.CertPathBuilderException;
@@ -61,6 +62,7 @@ final class PeerTls {
 
     private final String clusterId;
     private final PeerSecurity security;
+    private final HostResolver resolver = new HostResolver(InetAddress::getByName);
     private final HandshakeLimiter limiter = new HandshakeLimiter(System::nanoTime);
     private final ThrottledLog refusals = new ThrottledLog(LOG::warn);
 
@@ -84,7 +86,8 @@ final class PeerTls {
         try {
             // Resolve the host name for each connection, because its address may have changed.
             socket.connect(
-                    new InetSocketAddress(address.getHostString(), address.getPort()), FrameSocket.CONNECT_TIMEOUT_MS);
+                    new InetSocketAddress(resolver.resolve(address.getHostString()), address.getPort()),
+                    FrameSocket.CONNECT_TIMEOUT_MS);
             socket.setTcpNoDelay(true);
             Optional<NodeKeys> keys = security.keys();
             Socket stream = socket;

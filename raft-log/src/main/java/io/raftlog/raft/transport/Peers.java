@@ -15,7 +15,6 @@ import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.util.NetUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,23 +63,22 @@ final class Peers {
         if (closed || advertised == null) {
             throw new IOException(closed ? "this node is stopping" : "the address of " + id + " is not known");
         }
-        NodeAddress address = moved.getOrDefault(id, routes.to(advertised));
+        return unresolved(moved.getOrDefault(id, routes.to(advertised)));
+    }
+
+    private static InetSocketAddress unresolved(NodeAddress address) {
         return InetSocketAddress.createUnresolved(address.host(), address.port());
     }
 
-    /** Adds a node, or changes its address. */
+    /** Adds a node, or changes its address. Never blocks, because election threads call it. */
     void add(RaftPeer peer) {
         if (peer.getAddress() == null) {
             return;
         }
-        NodeAddress newAddress = moved.get(peer.getId());
-        InetSocketAddress address = newAddress == null
-                ? dialed(NetUtils.createSocketAddr(peer.getAddress()))
-                : new InetSocketAddress(newAddress.host(), newAddress.port());
-        setAddress(peer.getId(), NodeAddress.parse(peer.getAddress()));
-        // Keep the connection while the name cannot be resolved, because the DNS failure may be temporary.
-        peers.compute(
-                peer.getId(), (id, known) -> known != null && address.isUnresolved() ? known : at(address, id, known));
+        NodeAddress advertised = NodeAddress.parse(peer.getAddress());
+        InetSocketAddress address = unresolved(moved.getOrDefault(peer.getId(), routes.to(advertised)));
+        setAddress(peer.getId(), advertised);
+        peers.compute(peer.getId(), (id, known) -> at(address, id, known));
     }
 
     /** Returns the existing peer if its address is unchanged. Otherwise closes it and returns a new one. */
@@ -103,9 +101,8 @@ final class Peers {
     boolean redirect(RaftPeer peer, Optional<NodeAddress> to) {
         RaftPeerId id = peer.getId();
         // Prefer the configured address if the node responds at both addresses.
-        Optional<NodeAddress> newAddress =
-                to.filter(there -> responds(id, new InetSocketAddress(there.host(), there.port()))
-                        && !responds(id, dialed(NetUtils.createSocketAddr(peer.getAddress()))));
+        Optional<NodeAddress> newAddress = to.filter(there -> responds(id, unresolved(there))
+                && !responds(id, unresolved(routes.to(NodeAddress.parse(peer.getAddress())))));
         newAddress.ifPresentOrElse(there -> moved.put(id, there), () -> moved.remove(id));
         add(peer);
         return newAddress.isPresent();
@@ -125,12 +122,6 @@ final class Peers {
             LOG.debug("{} does not respond at {}", id, address, e);
             return false;
         }
-    }
-
-    private InetSocketAddress dialed(InetSocketAddress known) {
-        var address = new NodeAddress(known.getHostString(), known.getPort());
-        NodeAddress route = routes.to(address);
-        return route.equals(address) ? known : new InetSocketAddress(route.host(), route.port());
     }
 
     /** Sends a request, blocking for up to two seconds to connect. The future fails with an {@link IOException}. */
@@ -255,8 +246,10 @@ final class Peers {
                 }
                 result.complete(next);
             } catch (IOException | RuntimeException | Error e) {
-                IOException reason =
-                        new IOException("cannot connect to " + id + " at " + address + ": " + Throwables.message(e), e);
+                IOException reason = new IOException(
+                        "cannot connect to " + id + " at " + address.getHostString() + ":" + address.getPort() + ": "
+                                + Throwables.message(e),
+                        e);
                 if (refused == null) {
                     LOG.warn("{}; will retry", reason.getMessage());
                 }
