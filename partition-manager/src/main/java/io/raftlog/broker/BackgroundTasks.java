@@ -8,6 +8,7 @@ import io.raftlog.broker.cluster.leadership.LeaderBalancer;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.leadership.RefusalHandover;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
+import io.raftlog.broker.cluster.placement.CatchUpMonitor;
 import io.raftlog.broker.cluster.placement.HostedMetadataReplica;
 import io.raftlog.broker.cluster.placement.LevelRaiser;
 import io.raftlog.broker.cluster.placement.MembershipReports;
@@ -23,6 +24,7 @@ import io.raftlog.broker.cluster.repair.RepairLoop;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.PeriodicTask;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.broker.storage.ReplicaCapacity;
 import io.raftlog.metadata.LatestMetadata;
@@ -31,7 +33,6 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.Command;
-import io.raftlog.partition.LocalPartition;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -78,6 +79,7 @@ final class BackgroundTasks implements AutoCloseable {
     private final PeriodicTask clientPortCheckTask;
     private final PeriodicTask noticeLogTask;
     private final PeriodicTask levelTask;
+    private final PeriodicTask catchUpTask;
 
     BackgroundTasks(NodeContext node, Storage storage, Consensus consensus, Serving serving, LogMaintenance logs)
             throws NodeStartException {
@@ -95,10 +97,11 @@ final class BackgroundTasks implements AutoCloseable {
         MetadataRole role = node.resources()
                 .add(new MetadataRole(
                         nodeId, storage.directory().directoryId(), replica, consensus.metadata(), consensus.voters()));
-        node.notices()
-                .add(
-                        new MetadataVoterStatus(nodeId, metadataGroupId, groups, images::latest, role::shouldVote)
-                                ::notices);
+        var voterStatus = new MetadataVoterStatus(nodeId, metadataGroupId, groups, images::latest, role::shouldVote);
+        node.notices().add(voterStatus::notices);
+        readiness.require(
+                () -> voterStatus.notices().stream().map(StatusNotice::message).findAny());
+        this.catchUpTask = watchCatchUp(node, storage, consensus, readiness);
         this.registration = registration(node, storage, consensus, serving, replica, role);
         this.registrationTask = node.tasks().create("registration", registration::attempt);
         this.roleTask = node.tasks().create("metadata-role", () -> changeRole(role));
@@ -121,10 +124,6 @@ final class BackgroundTasks implements AutoCloseable {
                 groups,
                 transfer,
                 consensus.liveness()::mayLead,
-                id -> storage.replicas()
-                        .find(id)
-                        .map(LocalPartition::appendNoOp)
-                        .orElse(CompletableFuture.completedFuture(null)),
                 System::nanoTime);
         this.balancerTask = node.tasks().create("leader-balancer", () -> {
             balancer.run();
@@ -167,7 +166,8 @@ final class BackgroundTasks implements AutoCloseable {
                     .ifPresent(command -> raise(consensus.reports(), command));
             return LEVEL_CHECK_INTERVAL;
         });
-        ReplicaMover mover = new ReplicaMover(nodeId, groups, consensus.reports()::report, transfer);
+        ReplicaMover mover =
+                new ReplicaMover(nodeId, groups, consensus.reports()::report, transfer, consensus.liveness()::suspects);
         this.moverTask = node.tasks().create("replica-mover", () -> mover.run(images.latest()));
         RepairLoop repair = new RepairLoop(
                 config.repair(),
@@ -186,6 +186,22 @@ final class BackgroundTasks implements AutoCloseable {
         PlannerTask planner = new PlannerTask(
                 () -> consensus.metadata().leaderId() == nodeId, images::latest, repair, consensus.reports());
         this.plannerTask = node.tasks().create("planner", planner::run);
+    }
+
+    private static PeriodicTask watchCatchUp(
+            NodeContext node, Storage storage, Consensus consensus, NodeReadiness readiness) {
+        var catchUp = new CatchUpMonitor(
+                node.config().nodeId(),
+                node.images()::latest,
+                storage.replicas(),
+                consensus.liveness(),
+                consensus.host().peers().port(),
+                System::nanoTime);
+        node.resources().add(catchUp.serve());
+        node.notices().add(catchUp::notices);
+        readiness.require(catchUp::whyBehind);
+        node.monitoring().ifPresent(monitoring -> monitoring.metrics().register(catchUp));
+        return node.tasks().create("catch-up", catchUp::run);
     }
 
     private static MetadataReplica metadataReplica(NodeConfig config, Storage storage, Consensus consensus) {
@@ -256,6 +272,7 @@ final class BackgroundTasks implements AutoCloseable {
             plannerTask.wake();
             votersTask.wake();
             levelTask.wake();
+            catchUpTask.wake();
             clientPortCheckTask.wake();
         });
         admitted.copy()
@@ -307,6 +324,7 @@ final class BackgroundTasks implements AutoCloseable {
         noticeLogTask.interrupt();
         balancerTask.interrupt();
         handoverTask.interrupt();
+        catchUpTask.interrupt();
         diskSpaceTask.close();
         moverTask.interrupt();
         plannerTask.interrupt();

@@ -208,6 +208,7 @@ record Consensus(
         node.resources().add(host);
         host.prefer(metadataGroupId);
         host.holdElections();
+        host.activity().onInSyncChange(storage.replicas().led()::invalidate);
         host.activity().onLeadershipChange(group -> storage.replicas().led().invalidate());
         node.monitoring().ifPresent(monitoring -> host.onJournalForce(monitoring.metrics()::forced));
         storage.replicas().serveAllBut(host.quarantined().keySet());

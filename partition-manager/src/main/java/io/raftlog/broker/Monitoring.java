@@ -83,7 +83,7 @@ record Monitoring(HttpListener listener, NodeMetrics metrics, NodeSecurity secur
     private HttpPage ready(NodeReadiness readiness) {
         boolean secret = security.mode() == SecurityMode.ENFORCE;
         return readiness
-                .whyNot()
+                .whyNotInSync()
                 .map(reason -> HttpPage.health(false, secret ? "not ready; see why: raftlog cluster health" : reason))
                 .orElseGet(() -> HttpPage.health(true, "ready"));
     }

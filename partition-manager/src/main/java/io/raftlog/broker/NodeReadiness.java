@@ -4,8 +4,11 @@ import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.cluster.liveness.MajorityContact;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.protocol.Refusal;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 
 /**
  * Whether a node is ready: it accepts requests, has contact with a majority, and has opened every replica assigned to
@@ -17,6 +20,7 @@ final class NodeReadiness {
     private final ServingGate gate;
     private final MajorityContact majority;
     private final CompletableFuture<Void> reached = new CompletableFuture<>();
+    private final List<Supplier<Optional<String>>> conditions = new CopyOnWriteArrayList<>();
     private volatile boolean replicasOpen;
 
     NodeReadiness(ServingGate gate, MajorityContact majority) {
@@ -34,6 +38,18 @@ final class NodeReadiness {
                 .map(Refusal::message)
                 .or(() -> majority.lost().map(StatusNotice::message))
                 .or(() -> replicasOpen ? Optional.empty() : Optional.of("not every replica of the node is open yet"));
+    }
+
+    /** Adds a condition to {@link #whyNotInSync}. It returns a reason while it is not met. */
+    void require(Supplier<Optional<String>> condition) {
+        conditions.add(condition);
+    }
+
+    /** Like {@link #whyNot}, but the node must also be able to stand in for another one that stops. */
+    Optional<String> whyNotInSync() {
+        return whyNot().or(() -> conditions.stream()
+                .flatMap(condition -> condition.get().stream())
+                .findFirst());
     }
 
     /** Completes when all replicas are open for the first time. Fails if the cluster rejects the node. */

@@ -234,7 +234,9 @@ record Serving(
                         node.clock().ownMillis(),
                         consensus.freshness().ownVersion(),
                         new ReportedLeaders.Report(
-                                true, storage.replicas().led().epochs()),
+                                true,
+                                storage.replicas().led().epochs(),
+                                storage.replicas().led().inSync()),
                         kafkaAddresses,
                         clientAddresses,
                         Format.NEWEST_LEVEL,

@@ -119,6 +119,23 @@ public final class PartitionLog implements Closeable {
         return view.sizeBytes();
     }
 
+    /** Estimates the size of the batches from this offset on, by the offset index. */
+    public long bytesFrom(long offset) {
+        LogView current = view;
+        int first = current.indexOf(offset);
+        long bytes = current.segments().stream()
+                .skip(first)
+                .mapToLong(current::limitOf)
+                .sum();
+        return offset >= current.endOffset()
+                ? 0
+                : bytes
+                        - current.segments()
+                                .get(first)
+                                .indexes()
+                                .floorPosition(Math.max(offset, current.startOffset()));
+    }
+
     /**
      * Appends batches. They are readable at once and durable after the next {@link #flush}. All batches of one call go
      * to one segment file.

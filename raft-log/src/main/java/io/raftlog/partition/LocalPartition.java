@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -54,10 +55,8 @@ public interface LocalPartition {
     /** Advances the log start offset on all replicas; completes with the resulting log start offset. */
     CompletableFuture<AppendResult> advanceLogStart(long offset);
 
-    /** Replicates an entry that changes nothing. Has no effect on a follower. */
-    default CompletableFuture<AppendResult> appendNoOp() {
-        // The log start offset never decreases, so advancing it to 0 is a no-op.
-        return advanceLogStart(0);
+    default Set<Integer> inSyncFollowers() {
+        return Set.of();
     }
 
     Optional<PartitionReplica.TimedOffset> offsetForTime(long timestampMs);

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -84,6 +85,14 @@ public final class PartitionReplica implements LocalPartition {
             followers = List.copyOf(followers);
         }
     }
+
+    /**
+     * What a replica has yet to receive.
+     *
+     * @param seedBytes the rest of a seed that is being downloaded
+     * @param offset the first offset that neither the replica nor its seed has
+     */
+    public record Backlog(long seedBytes, long offset) {}
 
     /** An offset found by timestamp. */
     public record TimedOffset(long offset, long timestamp) {}
@@ -445,6 +454,22 @@ public final class PartitionReplica implements LocalPartition {
     @Override
     public int leadingEpoch() {
         return (int) machine.leaderTerm();
+    }
+
+    /** See {@link RaftGroupHandle#inSyncFollowers}. */
+    @Override
+    public Set<Integer> inSyncFollowers() {
+        return machine.group().inSyncFollowers();
+    }
+
+    /** Estimates the bytes of the log from this offset on, without reading the disk. */
+    public long bytesFrom(long offset) {
+        return machine.log().bytesFrom(offset);
+    }
+
+    /** The part of the leader's log that this replica lacks. */
+    public Backlog backlog() {
+        return new Backlog(0, machine.log().endOffset());
     }
 
     @Override

@@ -41,6 +41,7 @@ public final class GroupActivity {
     private final Map<UUID, String> diverged = new ConcurrentHashMap<>();
     private volatile Consumer<WonElection> electionListener = election -> {};
     private volatile Consumer<UUID> heartbeatListener = group -> {};
+    private volatile Runnable inSyncListener = () -> {};
 
     /** The last known leader of each group. Guarded by {@code this}. */
     private final Map<UUID, Integer> leaders = new HashMap<>();
@@ -104,6 +105,16 @@ public final class GroupActivity {
     public void leadershipChanged(UUID group) {
         changed.add(group);
         listeners.forEach(listener -> listener.accept(group));
+    }
+
+    /** Sets the listener for {@link #inSyncChanged}. It runs on the caller's thread, and must not block. */
+    public void onInSyncChange(Runnable listener) {
+        inSyncListener = listener;
+    }
+
+    /** Reports that a follower has joined or left the ISR of a group that this node leads. */
+    public void inSyncChanged() {
+        inSyncListener.run();
     }
 
     /** Sets the listener for {@link #electionWon}. It runs on the caller's thread, and must not block. */

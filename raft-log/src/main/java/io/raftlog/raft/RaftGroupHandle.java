@@ -2,6 +2,7 @@ package io.raftlog.raft;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -54,4 +55,9 @@ public interface RaftGroupHandle {
 
     /** Makes the group look at {@link ReplicatedStateMachine#awaitsPurge} soon, even if it applies nothing. */
     default void requestPurge() {}
+
+    /** The node ids of the followers that are {@linkplain RaftGroupStatus.Follower in sync}. Unlike {@link #status}, it is cheap. */
+    default Set<Integer> inSyncFollowers() {
+        return Set.of();
+    }
 }

@@ -20,8 +20,13 @@ public record RaftGroupStatus(
         long appliedIndex,
         List<Follower> followers) {
 
-    /** The replication progress of a follower, as seen by the leader. */
-    public record Follower(int nodeId, long entriesBehind, long lastContactMs) {}
+    /**
+     * The replication progress of a follower, as seen by the leader.
+     *
+     * @param inSync whether it votes, responds, and gets each committed entry within three seconds. It can then take part in the
+     *     next commit if another replica stops
+     */
+    public record Follower(int nodeId, long entriesBehind, long lastContactMs, boolean inSync) {}
 
     public RaftGroupStatus {
         followers = List.copyOf(followers);

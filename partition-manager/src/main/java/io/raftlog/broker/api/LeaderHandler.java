@@ -87,13 +87,17 @@ public final class LeaderHandler {
         return leaders.find(id);
     }
 
-    /**
-     * The replicas on nodes that the failure detector does not suspect. Raft has no ISR, so these are reported in its
-     * place.
-     */
+    /** The ISR; see {@link PartitionLeaders#isInSync}. It is only reported, because any majority commits. */
     public List<Integer> inSyncReplicas(RegisteredTopic topic, int partition) {
         return topic.partitions().get(partition).replicas().stream()
-                .filter(node -> !liveness.suspects(node))
+                .filter(node -> leaders.isInSync(topic.partitionId(partition), node))
+                .toList();
+    }
+
+    /** The replicas on nodes that the failure detector suspects. */
+    public List<Integer> offlineReplicas(RegisteredTopic topic, int partition) {
+        return topic.partitions().get(partition).replicas().stream()
+                .filter(liveness::suspects)
                 .toList();
     }
 

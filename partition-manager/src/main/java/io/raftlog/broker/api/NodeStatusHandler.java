@@ -170,6 +170,7 @@ public final class NodeStatusHandler {
                         .setNodeId(follower.nodeId())
                         .setEntriesBehind(follower.entriesBehind())
                         .setLastContactMs(follower.lastContactMs())
+                        .setInSync(follower.inSync())
                         .build())
                 .toList();
     }

@@ -66,7 +66,7 @@ public record QuorumHandler(
                     .ifPresent(members ->
                             members.joining().forEach(it -> replicas.put(it.nodeId(), replica(it, false))));
             group.followers().forEach(it -> replicas.put(it.nodeId(), replica(it, true)));
-            replicas.put(group.leaderId(), replica(new RaftGroupStatus.Follower(group.leaderId(), 0, 0), true));
+            replicas.put(group.leaderId(), replica(new RaftGroupStatus.Follower(group.leaderId(), 0, 0, true), true));
             quorum.setLeaderId(group.leaderId())
                     .setTerm(group.term())
                     .setHighWatermark(group.commitIndex() + 1)

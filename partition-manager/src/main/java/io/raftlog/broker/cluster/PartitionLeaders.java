@@ -76,6 +76,16 @@ public final class PartitionLeaders {
                 .filter(leader -> leader.nodeId() == nodeId ? writable : !suspected.test(leader.nodeId()));
     }
 
+    /** Whether a replica's node is alive, and its leader does not count it as out of sync. */
+    public boolean isInSync(PartitionId id, int replica) {
+        return !suspected.test(replica)
+                && partitions
+                        .find(id)
+                        .filter(local -> local.leadingEpoch() != 0)
+                        .map(led -> replica == nodeId || led.inSyncFollowers().contains(replica))
+                        .orElseGet(() -> !reported.isOutOfSync(id, replica));
+    }
+
     /**
      * Polls a condition about partition leaders until it holds. The first check runs on the calling thread.
      *

@@ -1,6 +1,7 @@
 package io.raftlog.broker.metrics;
 
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -12,6 +13,7 @@ import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.raftlog.broker.cluster.placement.CatchUpMonitor;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
@@ -182,5 +184,14 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     public void close() {
         collections.close();
         registry.close();
+    }
+
+    public void register(CatchUpMonitor catchUp) {
+        Gauge.builder("raftlog.catch.up.bytes", () -> catchUp.backlog().bytes())
+                .description("Bytes that this node's out-of-sync replicas lack")
+                .register(registry);
+        Gauge.builder("raftlog.catch.up.seconds", () -> catchUp.backlog().seconds())
+                .description("Estimated time until this node's replicas are in sync; -1 without progress")
+                .register(registry);
     }
 }

@@ -19,11 +19,6 @@ import java.util.stream.Collectors;
 
 /** Sets the gauges that are derived from the node status, which {@code raftlog cluster health} also uses. */
 final class StatusGauges {
-    /**
-     * A follower counts as missing after this long without a response. Healthy followers respond every second, even if
-     * the partition is idle.
-     */
-    private static final long MISSING_AFTER_MS = 10_000;
 
     private StatusGauges() {}
 
@@ -71,15 +66,6 @@ final class StatusGauges {
                         .collect(Collectors.toMap(
                                 peer -> Tags.of("peer", Integer.toString(peer.getNodeId())),
                                 peer -> peer.getHeartbeatAgeMs() / 1e3)));
-        Set<Integer> suspects = suspects(status);
-        gauges.set(
-                "raftlog.partitions.replica.missing",
-                "Partitions led by this node that have an unresponsive replica",
-                status.getReplicasList().stream()
-                        .filter(replica -> replica.getFollowersList().stream()
-                                .anyMatch(follower -> suspects.contains(follower.getNodeId())
-                                        || follower.getLastContactMs() > MISSING_AFTER_MS))
-                        .count());
     }
 
     /** @param cluster this node's view of the cluster */
@@ -94,6 +80,10 @@ final class StatusGauges {
                         .collect(Collectors.toMap(
                                 state -> Tags.of("state", state.name().toLowerCase(Locale.ROOT)),
                                 state -> states.getOrDefault(state, 0L))));
+        gauges.set(
+                "raftlog.partitions.replica.missing",
+                "Partitions led by this node that have a replica that is missing or out of sync",
+                underReplicated(status, cluster));
         boolean leadsMetadata = status.getMetadataLeaderId() == status.getNodeId();
         gauges.set(
                 "raftlog.partitions.without.leader",
@@ -118,6 +108,22 @@ final class StatusGauges {
                 .collect(Collectors.toMap(
                         reason -> Tags.of("reason", reason.name().toLowerCase(Locale.ROOT)),
                         reason -> moves.getOrDefault(reason, 0L)));
+    }
+
+    private static long underReplicated(GetNodeStatusResponse status, GetMetadataResponse cluster) {
+        Set<Integer> suspects = suspects(status);
+        Map<ByteString, Integer> factors = cluster.getTopicsList().stream()
+                .collect(Collectors.toMap(TopicInfo::getTopicId, TopicInfo::getReplicationFactor));
+        return status.getReplicasList().stream()
+                .filter(ReplicaStatus::getLeader)
+                .filter(replica -> {
+                    long inSync = replica.getFollowersList().stream()
+                            .filter(follower -> follower.getInSync() && !suspects.contains(follower.getNodeId()))
+                            .count();
+                    return 1 + inSync
+                            < factors.getOrDefault(replica.getPartition().getTopicId(), 0);
+                })
+                .count();
     }
 
     private static Set<Integer> suspects(GetNodeStatusResponse status) {

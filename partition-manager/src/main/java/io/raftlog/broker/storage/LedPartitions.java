@@ -5,7 +5,9 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +25,7 @@ public final class LedPartitions {
 
     // These fields are guarded by this.
     private Map<PartitionId, Integer> epochs = Map.of();
+    private Map<PartitionId, Set<Integer>> inSync = Map.of();
     private final FullPass fullPass = new FullPass();
 
     LedPartitions(LocalPartitions partitions, LongSupplier nanoTime) {
@@ -30,7 +33,7 @@ public final class LedPartitions {
         this.nanoTime = nanoTime;
     }
 
-    /** Call this after a replica may have gained or lost leadership. Does not block. */
+    /** Call this after a replica may have gained or lost leadership, or its ISR has changed. Does not block. */
     public void invalidate() {
         stale = true;
     }
@@ -50,8 +53,20 @@ public final class LedPartitions {
                 }
                 epochs = Map.copyOf(now);
             }
+            inSync = now.keySet().stream()
+                    .collect(Collectors.toUnmodifiableMap(
+                            id -> id,
+                            id -> partitions
+                                    .find(id)
+                                    .map(LocalPartition::inSyncFollowers)
+                                    .orElse(Set.of())));
         }
         return epochs;
+    }
+
+    /** Returns the in-sync followers of each partition of the last result of {@link #epochs}. */
+    public synchronized Map<PartitionId, Set<Integer>> inSync() {
+        return inSync;
     }
 
     private Map<PartitionId, Integer> read() {

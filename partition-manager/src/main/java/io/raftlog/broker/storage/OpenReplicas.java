@@ -112,7 +112,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
     }
 
     /** Returns a partition's replica; empty unless the replica is serving requests. */
-    Optional<PartitionReplica> replica(PartitionId id) {
+    public Optional<PartitionReplica> replica(PartitionId id) {
         return Optional.ofNullable(serving.get(id));
     }
 

@@ -40,7 +40,7 @@ class FollowerFetchTest {
     @BeforeEach
     void replicateOneRecord() {
         follower.leaderId = OTHER;
-        leader.followers = List.of(new Follower(OTHER, 0, 0));
+        leader.followers = List.of(new Follower(OTHER, 0, 0, true));
         leaderNode.followers = (nodeId, request) -> {
             offers++;
             return cutOff
@@ -164,7 +164,7 @@ class FollowerFetchTest {
     @Test
     void aFollowerThatIsBehindOrDoesNotVoteOrIsStoppingIsNotSelected() {
         append(leader);
-        leader.followers = List.of(new Follower(OTHER, 1, 0));
+        leader.followers = List.of(new Follower(OTHER, 1, 0, true));
         assertThat(fetch(atLeader, 0)).as("behind").isEqualTo("records");
 
         append(follower);
@@ -172,7 +172,7 @@ class FollowerFetchTest {
         pass(Duration.ofSeconds(1));
         assertThat(fetch(atLeader, 0)).as("no voter").isEqualTo("records");
 
-        leader.followers = List.of(new Follower(OTHER, 0, 0));
+        leader.followers = List.of(new Follower(OTHER, 0, 0, true));
         followerNode.gate.stop();
         pass(Duration.ofSeconds(1));
         assertThat(fetch(atLeader, 0)).as("stopping").isEqualTo("records");

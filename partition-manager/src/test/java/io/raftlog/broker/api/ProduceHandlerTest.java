@@ -366,7 +366,7 @@ class ProduceHandlerTest {
 
     @Test
     void aStaleHeartbeatOfTheFormerLeaderDoesNotEndTheWait() {
-        node.reported.update(3, new ReportedLeaders.Report(true, Map.of(orders.partitionId(0), 7)));
+        node.reported.update(3, new ReportedLeaders.Report(true, Map.of(orders.partitionId(0), 7), Map.of()));
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         assertThat(withLeaderWait

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -227,12 +228,17 @@ public final class RatisGroup implements RaftGroupHandle {
         return statusOf(info());
     }
 
+    @Override
+    public Set<Integer> inSyncFollowers() {
+        return transport().inSyncFollowers(groupId);
+    }
+
     private RaftGroupStatus statusOf(DivisionInfo info) {
         // Read the term before the leader, so that an old leader is never paired with its successor's term.
         long term = info.getCurrentTerm();
         RaftPeerId leader = info.getLeaderId();
         long commitIndex = openDivision().getRaftLog().getLastCommittedIndex();
-        long nextIndex = openDivision().getRaftLog().getNextIndex();
+
         return new RaftGroupStatus(
                 term,
                 leader == null ? 0 : PeerIds.nodeId(leader),
@@ -240,7 +246,7 @@ public final class RatisGroup implements RaftGroupHandle {
                 info.isLeaderReady(),
                 commitIndex,
                 info.getLastAppliedIndex(),
-                info.isLeader() ? voting(followers(info, nextIndex)) : List.of());
+                info.isLeader() ? voting(followersOf(openDivision())) : List.of());
     }
 
     /** Filters out joining replicas, because they cannot take over leadership. */
@@ -254,20 +260,28 @@ public final class RatisGroup implements RaftGroupHandle {
     /** All replicas that the leader sends entries to, voters or not; empty if this node does not lead. */
     public static List<RaftGroupStatus.Follower> followersOf(RaftServer.Division division) {
         DivisionInfo info = division.getInfo();
-        return info.isLeader() ? followers(info, division.getRaftLog().getNextIndex()) : List.of();
+        return info.isLeader()
+                ? followers(
+                        info,
+                        division.getRaftLog().getNextIndex(),
+                        ((PeerTransport) division.getRaftServer().getServerRpc())
+                                .inSyncFollowers(division.getMemberId().getGroupId()))
+                : List.of();
     }
 
-    private static List<RaftGroupStatus.Follower> followers(DivisionInfo info, long nextIndex) {
+    private static List<RaftGroupStatus.Follower> followers(DivisionInfo info, long nextIndex, Set<Integer> inSync) {
         var rpc = info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
         long[] match = info.getFollowerMatchIndices();
         var followers = new ArrayList<RaftGroupStatus.Follower>();
         // `rpc` and `match` list the followers in the same order, that of the leader's appenders. They may be empty or
         // null if the leader has just stepped down.
         for (int i = 0; i < rpc.size() && match != null && i < match.length; i++) {
+            int nodeId = PeerIds.nodeId(RaftPeerId.valueOf(rpc.get(i).getId().getId()));
             followers.add(new RaftGroupStatus.Follower(
-                    PeerIds.nodeId(RaftPeerId.valueOf(rpc.get(i).getId().getId())),
+                    nodeId,
                     Math.max(0, nextIndex - 1 - match[i]),
-                    rpc.get(i).getLastRpcElapsedTimeMs()));
+                    rpc.get(i).getLastRpcElapsedTimeMs(),
+                    inSync.contains(nodeId)));
         }
         return followers;
     }

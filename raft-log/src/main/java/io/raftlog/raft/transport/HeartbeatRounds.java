@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.LogAppender;
@@ -85,6 +86,14 @@ final class HeartbeatRounds {
     /** Returns the index most recently passed to {@link #announceCommit}. */
     long announced() {
         return announced;
+    }
+
+    /** The node ids of the followers that are in sync; empty unless this node leads. */
+    synchronized Set<Integer> inSync() {
+        return senders.stream()
+                .filter(sender -> sender instanceof PipelinedLogAppender appender && appender.isInSync())
+                .map(sender -> PeerIds.nodeId(sender.getFollowerId()))
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     private synchronized void forget(Round round) {

@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -346,6 +347,16 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     CoalescedHeartbeats heartbeats() {
         return heartbeats;
+    }
+
+    GroupActivity activity() {
+        return activity;
+    }
+
+    /** See {@link io.raftlog.raft.RaftGroupHandle#inSyncFollowers}. */
+    public Set<Integer> inSyncFollowers(RaftGroupId groupId) {
+        HeartbeatRounds ofGroup = rounds.get(groupId);
+        return ofGroup == null ? Set.of() : ofGroup.inSync();
     }
 
     AppendBudget appends() {

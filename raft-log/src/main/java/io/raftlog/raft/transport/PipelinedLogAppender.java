@@ -53,6 +53,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private final HeartbeatRounds rounds;
     private final AtomicLong callIds = new AtomicLong();
     private final AppendWindow window = new AppendWindow();
+    private final long term;
+    private final FollowerLag lag;
+    private volatile boolean inSync;
     /** Whether the last attempt to reserve append budget failed. Confined to the sending thread. */
     private boolean overBudget;
 
@@ -71,6 +74,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         super(server, leader, follower);
         RequestEntries.replaceIn(this);
         this.rounds = getServerRpc().rounds(server.getMemberId().getGroupId());
+        this.term = server.getInfo().getCurrentTerm();
+        this.lag = new FollowerLag(follower.getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX, System.nanoTime());
     }
 
     @Override
@@ -99,14 +104,39 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         getServerRpc().heartbeats().add(this);
         try {
             sendWhileRunning();
+        } catch (IOException | RuntimeException e) {
+            if (getServer().getInfo().isLeader() && getServer().getInfo().getCurrentTerm() == term) {
+                throw e;
+            }
+            // The next leader may already have truncated the entries that this appender was reading.
+            LOG.debug("{}: failed after the end of its leadership", this, e);
         } finally {
             getServerRpc().heartbeats().remove(this);
             rounds.unregister(this);
+            getServerRpc().activity().inSyncChanged();
+        }
+    }
+
+    /** Whether the follower is a voter, and {@linkplain FollowerLag in sync}. */
+    boolean isInSync() {
+        return inSync;
+    }
+
+    private void updateInSync() {
+        synchronized (lag) {
+            boolean now =
+                    lag.isInSync(getFollower().getMatchIndex(), getRaftLog().getLastCommittedIndex(), System.nanoTime())
+                            && getServer().getRaftConf().getPeer(getFollowerId()) != null;
+            if (now != inSync) {
+                inSync = now;
+                getServerRpc().activity().inSyncChanged();
+            }
         }
     }
 
     private void sendWhileRunning() throws IOException, InterruptedException {
         while (isRunning()) {
+            updateInSync();
             if (shouldSendAppendEntries() && !isPaused()) {
                 IOException refusal = getServerRpc().refusal(getFollowerId());
                 if (refusal == null) {
@@ -325,22 +355,24 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         resetHeartbeatTrigger();
         Timestamp sentAt = Timestamp.currentTime();
         getFollower().updateLastRpcSendTime(count == 0);
+        long previousIndex = request.hasPreviousLog() ? request.getPreviousLog().getIndex() : RaftLog.INVALID_LOG_INDEX;
         getServerRpc().appendEntriesAsync(request).whenComplete((reply, failure) -> {
             budget().release(getFollowerId(), bytes);
             if (failure == null) {
-                onReply(requestRun, firstIndex, sentAt, reply);
+                onReply(requestRun, previousIndex, firstIndex, sentAt, reply);
             } else {
                 failed(requestRun, failure);
             }
         });
     }
 
-    private void onReply(long requestRun, long firstIndex, Timestamp sentAt, AppendEntriesReplyProto reply) {
+    private void onReply(
+            long requestRun, long previousIndex, long firstIndex, Timestamp sentAt, AppendEntriesReplyProto reply) {
         getFollower().updateLastRespondedAppendEntriesSendTime(sentAt);
         getFollower().updateLastRpcResponseTime();
         recovered();
         switch (reply.getResult()) {
-            case SUCCESS -> succeeded(requestRun, reply);
+            case SUCCESS -> succeeded(requestRun, previousIndex, reply);
             case NOT_LEADER -> {
                 LOG.info("{} refused an append: it is in term {}", getFollower().getName(), reply.getTerm());
                 onFollowerTerm(reply.getTerm());
@@ -352,14 +384,20 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                                 .setNextIndex(getNextIndexForInconsistency(firstIndex, reply.getNextIndex())));
             default -> throw new IllegalStateException("reply of unknown result " + reply.getResult());
         }
+        lag.onReply(reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS);
+        updateInSync();
         getLeaderState().onAppendEntriesReply(this, reply);
         notifyLogAppender();
     }
 
-    private void succeeded(long requestRun, AppendEntriesReplyProto reply) {
+    private void succeeded(long requestRun, long previousIndex, AppendEntriesReplyProto reply) {
         window.accepted(requestRun, reply.getServerReply().getCallId());
-        if (getFollower().updateMatchIndex(reply.getMatchIndex())) {
-            getFollower().updateNextIndex(reply.getMatchIndex() + 1);
+        // The reply to a heartbeat has no match index. But the logs match up to the previous entry, and a follower
+        // commits only
+        // what it has flushed. Otherwise a lost reply would make the follower of an idle group seem to lag forever.
+        long matchIndex = Math.max(reply.getMatchIndex(), Math.min(previousIndex, reply.getFollowerCommit()));
+        if (getFollower().updateMatchIndex(matchIndex)) {
+            getFollower().updateNextIndex(matchIndex + 1);
             // Report the new match index before the bookkeeping below, because this reply may commit entries that
             // clients are waiting for.
             getLeaderState().onFollowerSuccessAppendEntries(getFollower());
@@ -374,6 +412,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         if (count == 0) {
             return;
         }
+        lag.onReply(false);
         if (count == 1 && isRunning()) {
             // Debug level is enough, because Peers logs an unreachable node once for all groups.
             LOG.debug("{}: the follower is not responding; will retry: {}", this, failure.getMessage());

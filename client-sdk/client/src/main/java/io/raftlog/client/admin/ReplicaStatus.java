@@ -41,6 +41,8 @@ public record ReplicaStatus(
      *
      * @param entriesBehind the follower's lag in Raft log entries, not in records
      * @param lastContact the time since the follower's last response to the leader
+     * @param inSync whether the follower responds, and gets each committed entry within three seconds. If not, writes
+     *     may stop when another replica does
      */
-    public record Follower(int nodeId, long entriesBehind, Duration lastContact) {}
+    public record Follower(int nodeId, long entriesBehind, Duration lastContact, boolean inSync) {}
 }

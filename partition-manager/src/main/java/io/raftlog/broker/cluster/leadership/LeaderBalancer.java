@@ -15,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -57,14 +56,9 @@ public final class LeaderBalancer {
     private final RaftGroups groups;
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
-    private final Function<PartitionId, CompletableFuture<?>> appendNoOp;
+
     private final LongSupplier nanoTime;
 
-    /**
-     * The no-op entry that was proposed in each partition to learn its followers' positions. A completed one is removed
-     * when the next pass begins, so a partition has at most one in flight.
-     */
-    private final Map<PartitionId, CompletableFuture<?>> noOps = new HashMap<>();
     /**
      * The number of consecutive passes in which each partition's preferred leader was eligible to take over. A backoff
      * is stored as a negative count, which takes more passes to reach the threshold.
@@ -72,8 +66,6 @@ public final class LeaderBalancer {
     private final Map<UUID, Integer> eligiblePasses = new HashMap<>();
     /** For each partition, the number of balancer passes since its leadership was transferred. */
     private final Map<UUID, Integer> passesSinceTransfer = new HashMap<>();
-    /** The high watermark of each partition at the last pass. */
-    private final Map<UUID, Long> committed = new HashMap<>();
 
     /** The partitions that this node leads although it is not their preferred leader. */
     private List<PartitionId> misplaced = List.of();
@@ -88,7 +80,6 @@ public final class LeaderBalancer {
      * @param led the partitions that this node leads, with their leader epochs
      * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead tests whether a node is eligible for leadership
-     * @param appendNoOp appends a no-op entry to a partition's Raft log
      */
     public LeaderBalancer(
             int nodeId,
@@ -97,7 +88,6 @@ public final class LeaderBalancer {
             RaftGroups groups,
             Duration contactTimeout,
             IntPredicate mayLead,
-            Function<PartitionId, CompletableFuture<?>> appendNoOp,
             LongSupplier nanoTime) {
         this.nodeId = nodeId;
         this.images = images;
@@ -105,7 +95,6 @@ public final class LeaderBalancer {
         this.groups = groups;
         this.contactTimeout = contactTimeout;
         this.mayLead = mayLead;
-        this.appendNoOp = appendNoOp;
         this.nanoTime = nanoTime;
     }
 
@@ -116,7 +105,6 @@ public final class LeaderBalancer {
     public void run() throws InterruptedException {
         MetadataImage image = images.get();
         findMisplaced(image);
-        noOps.values().removeIf(CompletableFuture::isDone);
         passesSinceTransfer.replaceAll((group, passes) -> passes + 1);
         passesSinceTransfer.values().removeIf(passes -> passes > RETURN_WINDOW_PASSES);
         List<Transfer> batch = new ArrayList<>();
@@ -158,7 +146,6 @@ public final class LeaderBalancer {
                 .toList();
         Set<UUID> groupIds = misplaced.stream().map(PartitionId::asUuid).collect(Collectors.toSet());
         eligiblePasses.keySet().retainAll(groupIds);
-        committed.keySet().retainAll(groupIds);
     }
 
     private static LeaderPreference preference(PartitionId id, MetadataImage image) {
@@ -185,16 +172,6 @@ public final class LeaderBalancer {
         }
         RaftGroupStatus status = groups.status(id.asUuid()).orElse(null);
         if (status == null || !status.leaderReady()) {
-            return false;
-        }
-        Long committedBefore = committed.put(id.asUuid(), status.commitIndex());
-        boolean idle = committedBefore != null && committedBefore == status.commitIndex();
-        boolean behind = status.followers().stream()
-                .anyMatch(follower -> follower.nodeId() == preferred && follower.entriesBehind() > 0);
-        if (idle && behind) {
-            // A Ratis leader learns a follower's position only from responses to entries, not to heartbeats. Without
-            // this no-op entry, a follower that came back to an idle group would seem to lag forever.
-            noOps.computeIfAbsent(id, appendNoOp);
             return false;
         }
         return TransferTargets.caughtUp(status, contactTimeout).anyMatch(follower -> follower.nodeId() == preferred);

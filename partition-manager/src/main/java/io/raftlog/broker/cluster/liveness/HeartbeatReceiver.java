@@ -13,6 +13,7 @@ import java.net.ConnectException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
@@ -91,15 +92,18 @@ final class HeartbeatReceiver implements AutoCloseable {
 
     private static PeerLinks.Beat decode(Heartbeat heartbeat, boolean first) {
         Map<PartitionId, Integer> epochs = new HashMap<>();
-        heartbeat
-                .getLeadershipsList()
-                .forEach(led -> epochs.put(Protos.partitionId(led.getPartition()), led.getEpoch()));
+        Map<PartitionId, Set<Integer>> inSync = new HashMap<>();
+        for (Heartbeat.Leadership led : heartbeat.getLeadershipsList()) {
+            PartitionId partition = Protos.partitionId(led.getPartition());
+            epochs.put(partition, led.getEpoch());
+            inSync.put(partition, Set.copyOf(led.getInSyncList()));
+        }
         return new PeerLinks.Beat(
                 heartbeat.getIncarnation(),
                 heartbeat.getTakesNoRecords(),
                 heartbeat.getTimeMs(),
                 heartbeat.getMetadataVersion(),
-                new ReportedLeaders.Report(first, epochs),
+                new ReportedLeaders.Report(first, epochs, inSync),
                 addresses(heartbeat.getKafkaAddressesMap()),
                 addresses(heartbeat.getClientAddressesMap()),
                 heartbeat.getNewestLevel(),

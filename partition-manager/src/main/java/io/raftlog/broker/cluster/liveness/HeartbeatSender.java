@@ -8,6 +8,7 @@ import io.raftlog.raft.PeerPort;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,11 +42,11 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
 
     @Override
     public void serve(PeerPort.Stream<Heartbeat, Empty> stream) throws IOException {
-        Map<PartitionId, Integer> reported = Map.of();
+        var reported = new ReportedLeaders.Report(true, Map.of(), Map.of());
         while (true) {
             PeerLinks.Beat beat = currentState();
             stream.send(encode(beat, reported));
-            reported = beat.leads().epochs();
+            reported = beat.leads();
             // All streams wake at the start of an interval, so that the state is computed only once per interval.
             LockSupport.parkNanos(intervalNanos - Math.floorMod(System.nanoTime(), intervalNanos));
         }
@@ -60,8 +61,8 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
         return cached;
     }
 
-    /** @param reported the leader epochs that the receiver already knows */
-    private static Heartbeat encode(PeerLinks.Beat beat, Map<PartitionId, Integer> reported) {
+    /** @param reported the leaderships that the receiver already knows */
+    private static Heartbeat encode(PeerLinks.Beat beat, ReportedLeaders.Report reported) {
         Heartbeat.Builder heartbeat = Heartbeat.newBuilder()
                 .setIncarnation(beat.incarnation())
                 .setTakesNoRecords(beat.takesNoRecords())
@@ -73,18 +74,20 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
         beat.kafkaAddresses().forEach((name, address) -> heartbeat.putKafkaAddresses(name, address.toString()));
         beat.clientAddresses().forEach((name, address) -> heartbeat.putClientAddresses(name, address.toString()));
         Map<PartitionId, Integer> epochs = beat.leads().epochs();
-        if (epochs.equals(reported)) {
+        if (beat.leads().equals(reported)) {
             return heartbeat.build();
         }
         epochs.forEach((partition, epoch) -> {
-            if (!epoch.equals(reported.get(partition))) {
+            Set<Integer> inSync = beat.leads().inSyncOf(partition);
+            if (!epoch.equals(reported.epochs().get(partition)) || !inSync.equals(reported.inSyncOf(partition))) {
                 heartbeat
                         .addLeadershipsBuilder()
                         .setPartition(Protos.partitionId(partition))
-                        .setEpoch(epoch);
+                        .setEpoch(epoch)
+                        .addAllInSync(inSync);
             }
         });
-        reported.keySet().stream()
+        reported.epochs().keySet().stream()
                 .filter(partition -> !epochs.containsKey(partition))
                 .forEach(lost -> heartbeat.addLeadershipsBuilder().setPartition(Protos.partitionId(lost)));
         return heartbeat.build();

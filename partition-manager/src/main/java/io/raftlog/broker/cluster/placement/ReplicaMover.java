@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,12 +42,15 @@ public final class ReplicaMover {
     private final RaftGroups groups;
     private final Consumer<Command> reports;
     private final Duration contactTimeout;
+    private final IntPredicate suspected;
     private final JoinReadiness joinReadiness;
     /** The last message logged for each group, so that retries do not repeat it. */
     private final Map<UUID, String> lastLogged = new HashMap<>();
 
     /** @param contactTimeout a follower counts as alive if it responded within this time */
-    public ReplicaMover(int nodeId, RaftGroups groups, Consumer<Command> reports, Duration contactTimeout) {
+    public ReplicaMover(
+            int nodeId, RaftGroups groups, Consumer<Command> reports, Duration contactTimeout, IntPredicate suspected) {
+        this.suspected = suspected;
         this.nodeId = nodeId;
         this.groups = groups;
         this.reports = reports;
@@ -166,12 +170,12 @@ public final class ReplicaMover {
     }
 
     /**
-     * Whether a majority of these voters is alive. Committing a new configuration requires a majority of the new voters
+     * Whether a majority of these voters is in sync. Committing a new configuration requires a majority of the new voters
      * (Raft §6), so the group would be stuck without that majority.
      */
     private boolean hasLiveQuorum(List<Integer> voters, Reassignment step, RaftGroupStatus status) {
         long alive = status.followers().stream()
-                .filter(follower -> follower.lastContactMs() <= contactTimeout.toMillis())
+                .filter(follower -> follower.inSync() && !suspected.test(follower.nodeId()))
                 .filter(follower -> voters.contains(follower.nodeId()))
                 .count();
         // A node that is about to be added counts as alive. Even the SHRINKING phase may have to add a node, because an

@@ -120,7 +120,8 @@ public final class VoterQueries {
                 .map(node -> new RaftGroupStatus.Follower(
                         node.getKey(),
                         Math.max(0, commitIndex - node.getValue().index()),
-                        node.getValue().age(now).toMillis()))
+                        node.getValue().age(now).toMillis(),
+                        /* inSync= */ false))
                 .toList();
     }
 

@@ -58,12 +58,9 @@ public record KafkaBackend(
      *
      * @param inSync see {@link LeaderHandler#inSyncReplicas}
      */
-    record Layout(List<Integer> replicas, List<Integer> inSync, Optional<LeaderAndEpoch> leader) {
+    record Layout(
+            List<Integer> replicas, List<Integer> inSync, List<Integer> offline, Optional<LeaderAndEpoch> leader) {
         static final int NO_NODE = -1;
-
-        List<Integer> offline() {
-            return replicas.stream().filter(node -> !inSync.contains(node)).toList();
-        }
 
         int leaderId() {
             return leader.map(LeaderAndEpoch::nodeId).orElse(NO_NODE);
@@ -134,6 +131,7 @@ public record KafkaBackend(
         return new Layout(
                 topic.partitions().get(partition).replicas(),
                 leaders.inSyncReplicas(topic, partition),
+                leaders.offlineReplicas(topic, partition),
                 leaders.find(topic.partitionId(partition)));
     }
 

@@ -154,6 +154,7 @@ final class KafkaErrors {
                     NODE_FENCED,
                     NODE_REMOVED,
                     TRANSACTION_OUTCOME_LOST,
+                    CATCHING_UP,
                     REPLICA_DIVERGED,
                     NODE_DOWN,
                     REPAIR_BLOCKED,

@@ -8,22 +8,18 @@ import io.raftlog.broker.cluster.leadership.MemoryGroups.Transfer;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class LeaderBalancerTest {
     private final MemoryMetadata metadata = new MemoryMetadata(3);
     private final MemoryGroups groups = new MemoryGroups();
-    private final List<PartitionId> noOps = new ArrayList<>();
-    private final CompletableFuture<Void> noOp = new CompletableFuture<>();
     private final Set<Integer> ineligible = new HashSet<>();
     private Duration transferTime = Duration.ZERO;
     private final LeaderBalancer balancer = new LeaderBalancer(
@@ -33,10 +29,6 @@ class LeaderBalancerTest {
             groups,
             Duration.ofSeconds(2),
             node -> !ineligible.contains(node),
-            id -> {
-                noOps.add(id);
-                return noOp;
-            },
             () -> groups.transfers.size() * this.transferTime.toNanos());
     private final RegisteredTopic orders = metadata.create("orders", 3, 3);
     /** The second partition, whose preferred leader is node 2. */
@@ -93,30 +85,6 @@ class LeaderBalancerTest {
         passes(2);
 
         assertThat(groups.transfers).isEmpty();
-    }
-
-    @Test
-    void anIdlePartitionGetsANoOpUntilItsFollowerIsKnownToBeCaughtUp() throws Exception {
-        groups.lead(second, 7, follower(2, 7, 10));
-        passes(2);
-        groups.lead(second, 8, follower(2, 0, 10));
-        passes(3);
-
-        assertThat(noOps).containsExactly(orders.partitionId(1));
-        assertThat(groups.transfers).containsExactly(new Transfer(second, 2));
-    }
-
-    @Test
-    void aNoOpIsNotRepeatedWhileItIsInFlight() throws Exception {
-        groups.lead(second, 7, follower(2, 7, 10));
-        passes(5);
-        int whileInFlight = noOps.size();
-
-        noOp.cancel(false);
-        passes(1);
-
-        assertThat(whileInFlight).isEqualTo(1);
-        assertThat(noOps).hasSize(2);
     }
 
     @Test

@@ -147,7 +147,7 @@ public final class MemoryGroups implements RaftGroups {
     }
 
     static RaftGroupStatus.Follower follower(int nodeId, long behind, long lastContactMs) {
-        return new RaftGroupStatus.Follower(nodeId, behind, lastContactMs);
+        return new RaftGroupStatus.Follower(nodeId, behind, lastContactMs, true);
     }
 
     private static RaftGroupStatus following(int leaderId) {

@@ -55,7 +55,7 @@ class HeartbeatStreamTest {
                                 takesNoRecords.get(),
                                 timeMs.get(),
                                 metadataVersion.get(),
-                                new ReportedLeaders.Report(true, leads),
+                                new ReportedLeaders.Report(true, leads, Map.of()),
                                 Map.of(),
                                 Map.of(),
                                 1,

@@ -36,7 +36,7 @@ class PartitionLeadersTest {
             node.partitions.clear();
         }
         var heartbeats = new ReportedLeaders();
-        heartbeats.update(reported, new ReportedLeaders.Report(true, Map.of(id, reportedEpoch)));
+        heartbeats.update(reported, new ReportedLeaders.Report(true, Map.of(id, reportedEpoch), Map.of()));
         var leaders = new PartitionLeaders(
                 MemoryNode.NODE, node, heartbeats, other -> other == SUSPECTED, node, Runnable::run, () -> 0);
 

@@ -69,7 +69,7 @@ class MetadataVotersTest {
     @Test
     void aLeaderThatShouldNotVoteTransfersItsLeadershipFirst() {
         var four = new MemoryMetadata(4);
-        groups.lead(METADATA, 7, new RaftGroupStatus.Follower(2, 0, 0));
+        groups.lead(METADATA, 7, new RaftGroupStatus.Follower(2, 0, 0, true));
         four.apply(Commands.drainNode(1));
 
         passes(four, 4);

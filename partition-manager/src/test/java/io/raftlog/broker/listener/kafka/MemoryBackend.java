@@ -84,7 +84,7 @@ final class MemoryBackend {
                         false,
                         0,
                         1,
-                        new ReportedLeaders.Report(true, Map.of()),
+                        new ReportedLeaders.Report(true, Map.of(), Map.of()),
                         Map.of(NodeConfig.Listener.DEFAULT, new NodeAddress("127.0.0.1", 9093)),
                         Map.of(),
                         1,

@@ -116,7 +116,8 @@ public final class Descriptions {
                 .map(follower -> new ReplicaStatus.Follower(
                         follower.getNodeId(),
                         follower.getEntriesBehind(),
-                        Duration.ofMillis(follower.getLastContactMs())))
+                        Duration.ofMillis(follower.getLastContactMs()),
+                        follower.getInSync()))
                 .toList();
     }
 

@@ -12,7 +12,9 @@ import io.raftlog.protocol.Severity;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -24,7 +26,7 @@ import java.util.stream.Stream;
  * The result of {@code cluster health}.
  *
  * @param leaderless partitions without a leader that accepts records, as {@code topic/0}
- * @param underReplicated partitions with a replica that is lost or quarantined, or whose node is not ready
+ * @param underReplicated partitions with a replica that is lost, quarantined, out of sync, or on a node that is not ready
  * @param reasons why the cluster is not healthy; empty if it is
  * @param warnings findings that may be intended, and do not make the cluster unhealthy
  * @param notes resolved problems that operators should know about
@@ -58,6 +60,7 @@ public record HealthView(
         Set<TopicPartition> writable = writable(cluster);
         Set<Integer> ready = ready(cluster);
         Set<TopicPartition> quarantined = quarantined(cluster);
+        Map<TopicPartition, Set<Integer>> inSync = inSync(cluster);
         List<String> leaderless = new ArrayList<>();
         List<String> underReplicated = new ArrayList<>();
         for (Topic topic : topics) {
@@ -68,6 +71,9 @@ public record HealthView(
                 }
                 if (partition.replicas().size() < topic.replicationFactor()
                         || !ready.containsAll(partition.replicas())
+                        || (inSync.containsKey(name)
+                                && inSync.get(name).size()
+                                        < partition.replicas().size())
                         || quarantined.contains(name)) {
                     underReplicated.add(name.toString());
                 }
@@ -145,13 +151,19 @@ public record HealthView(
             if (!node.reachable()) {
                 reasons.add("node " + node.nodeId() + " (" + node.address() + ") is unreachable: " + node.unreachable()
                         + (sendsHeartbeats(cluster, node.nodeId())
-                                ? "; other nodes receive its heartbeats: check the firewalls, and its listen and advertised"
+                                ? "; other nodes receive its heartbeats, so it is overloaded, or cannot be reached"
+                                        + " from here: check its load, and its listen and advertised"
                                 : ""));
             } else if (!node.status().map(NodeStatus::ready).orElse(false)) {
                 reasons.add("node " + node.nodeId() + " (" + node.address() + ") is "
                         + state(node.status().orElseThrow()));
             }
         }
+        cluster.nodes().stream()
+                .flatMap(node -> node.status().flatMap(NodeStatus::metadataReplica).stream())
+                .flatMap(replica -> replica.followers().stream())
+                .filter(follower -> !follower.inSync() && ready(cluster).contains(follower.nodeId()))
+                .forEach(follower -> reasons.add("the metadata on node " + follower.nodeId() + " is out of sync"));
         reasons.addAll(suspicions(cluster));
         reasons.addAll(notices(cluster, Severity.PROBLEM));
         return reasons;
@@ -185,11 +197,37 @@ public record HealthView(
                 .toList();
     }
 
+    /** The ISR of each partition whose leader has responded. */
+    private static Map<TopicPartition, Set<Integer>> inSync(ClusterDescription cluster) {
+        Map<TopicPartition, Set<Integer>> all = new HashMap<>();
+        for (ClusterDescription.Node node : cluster.nodes()) {
+            for (ReplicaStatus replica : node.status().map(NodeStatus::replicas).orElse(List.of())) {
+                replica.topicPartition()
+                        .filter(name -> replica.writable())
+                        .ifPresent(name -> all.put(
+                                name,
+                                Stream.concat(
+                                                Stream.of(node.nodeId()),
+                                                replica.followers().stream()
+                                                        .filter(ReplicaStatus.Follower::inSync)
+                                                        .map(ReplicaStatus.Follower::nodeId))
+                                        .collect(Collectors.toSet())));
+            }
+        }
+        return all;
+    }
+
     private static Set<TopicPartition> writable(ClusterDescription cluster) {
+        // A node that is only late to respond still leads, as its followers report.
+        Set<Integer> late = cluster.nodes().stream()
+                .filter(node -> !node.reachable() && sendsHeartbeats(cluster, node.nodeId()))
+                .map(ClusterDescription.Node::nodeId)
+                .collect(Collectors.toSet());
         return cluster.nodes().stream()
                 .flatMap(node -> node.status().stream())
                 .flatMap(status -> status.replicas().stream())
-                .filter(ReplicaStatus::writable)
+                .filter(replica ->
+                        replica.writable() || late.contains(replica.leaderId().orElse(0)))
                 .flatMap(replica -> replica.topicPartition().stream())
                 .collect(Collectors.toSet());
     }

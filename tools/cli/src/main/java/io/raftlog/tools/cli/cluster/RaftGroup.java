@@ -78,13 +78,12 @@ public record RaftGroup(
      * One replica.
      *
      * @param entriesBehind the lag in Raft log entries, as the leader reports it; 0 if it reports none, or if the replica is missing
+     * @param lags whether the leader reports that the replica is out of sync
      */
-    public record Replica(Role role, long entriesBehind) {
-        /** The followers of a busy group are always a few entries behind, because appends are pipelined. */
-        static final long MAX_NORMAL_LAG = 100;
+    public record Replica(Role role, long entriesBehind, boolean lags) {
 
-        public boolean lags() {
-            return entriesBehind > MAX_NORMAL_LAG;
+        public Replica(Role role) {
+            this(role, 0, false);
         }
 
         /** The role in a word or two, and the lag if there is one. */

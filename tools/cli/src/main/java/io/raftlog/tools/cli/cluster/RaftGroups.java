@@ -149,15 +149,15 @@ public final class RaftGroups {
 
         SortedMap<Integer, Replica> replicas = new TreeMap<>();
         if (partition.isEmpty()) {
-            nodes.keySet().forEach(id -> replicas.put(id, new Replica(Role.OBSERVER, 0)));
+            nodes.keySet().forEach(id -> replicas.put(id, new Replica(Role.OBSERVER)));
         }
         for (int id : voters) {
             boolean leaves = move.filter(it -> !it.to().contains(id)).isPresent();
             replicas.put(id, voter(id, leaves, claims, leader, ofLeader));
         }
-        move.ifPresent(it -> it.to().forEach(id -> replicas.putIfAbsent(id, new Replica(Role.JOINING, 0))));
+        move.ifPresent(it -> it.to().forEach(id -> replicas.putIfAbsent(id, new Replica(Role.JOINING))));
         // The metadata may be older than the reports, and not list the leader as a voter yet.
-        leader.ifPresent(id -> replicas.put(id, new Replica(Role.LEADER, 0)));
+        leader.ifPresent(id -> replicas.put(id, new Replica(Role.LEADER)));
         return new RaftGroup(
                 partition,
                 term,
@@ -200,9 +200,9 @@ public final class RaftGroups {
             role = leaves ? Role.LEAVING : Role.FOLLOWER;
         }
         // A new leader that has never reached a replica reports the whole log as its lag.
-        return new Replica(
-                role,
-                role.isMissing() ? 0 : progress.map(Follower::entriesBehind).orElse(0L));
+        return progress.filter(it -> !role.isMissing())
+                .map(it -> new Replica(role, it.entriesBehind(), !it.inSync()))
+                .orElse(new Replica(role));
     }
 
     private static Condition condition(Collection<Replica> replicas, boolean tooFew, boolean moving) {

@@ -40,8 +40,6 @@ public record TopicDescriptionView(
     /** A follower is reported as lagging if it has had no contact with the leader for longer than this. */
     private static final Duration MAX_SILENCE = Duration.ofSeconds(4);
 
-    private static final long MAX_LAG_ENTRIES = 100;
-
     /**
      * The status of one partition.
      *
@@ -62,7 +60,7 @@ public record TopicDescriptionView(
     }
 
     private static boolean isBehind(Follower follower) {
-        return follower.entriesBehind() >= MAX_LAG_ENTRIES || isSilent(follower);
+        return !follower.inSync() || isSilent(follower);
     }
 
     private static String problem(Follower follower) {

@@ -75,10 +75,10 @@ class RaftGroupsProperties {
     @Example
     void groupsAreOrderedByTheirTrouble() {
         Topic topic = topic("orders", 6, 1, 2);
-        ScriptedNode first = node(1).metadata(1, 1).behind(2, RaftGroup.Replica.MAX_NORMAL_LAG);
+        ScriptedNode first = node(1).metadata(1, 1).behind(2, ScriptedNode.MAX_NORMAL_LAG);
         ScriptedNode second = node(2).metadata(1, 1).quarantined(topic, 3);
         List.of(0, 1, 3, 4).forEach(partition -> first.replica(topic, partition, 1, 1));
-        first.behind(2, RaftGroup.Replica.MAX_NORMAL_LAG + 1).replica(topic, 2, 1, 1);
+        first.behind(2, ScriptedNode.MAX_NORMAL_LAG + 1).replica(topic, 2, 1, 1);
         List.of(0, 1, 2).forEach(partition -> second.replica(topic, partition, 1, 1));
         var move = new ReplicaMove(
                 new TopicPartition("orders", 1),

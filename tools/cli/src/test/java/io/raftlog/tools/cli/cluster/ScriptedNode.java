@@ -21,6 +21,9 @@ import java.util.stream.IntStream;
 
 /** Builds the report of a node. */
 public final class ScriptedNode {
+    /** A follower with a larger lag is reported as out of sync. */
+    static final long MAX_NORMAL_LAG = 100;
+
     private final int id;
     private final List<ReplicaStatus> replicas = new ArrayList<>();
     private final List<NodeStatus.Peer> peers = new ArrayList<>();
@@ -75,7 +78,7 @@ public final class ScriptedNode {
 
     /** Sets the lag of a follower in the replicas that are added after this call. */
     public ScriptedNode behind(int follower, long entries) {
-        followers = List.of(new ReplicaStatus.Follower(follower, entries, Duration.ZERO));
+        followers = List.of(new ReplicaStatus.Follower(follower, entries, Duration.ZERO, entries <= MAX_NORMAL_LAG));
         return this;
     }
 

@@ -58,8 +58,8 @@ class JsonShapesTest {
             110,
             69_000_000,
             List.of(
-                    new ReplicaStatus.Follower(1, 0, Duration.ofMillis(40)),
-                    new ReplicaStatus.Follower(3, 1204, Duration.ofMillis(3100))));
+                    new ReplicaStatus.Follower(1, 0, Duration.ofMillis(40), true),
+                    new ReplicaStatus.Follower(3, 1204, Duration.ofMillis(3100), false)));
     private static final ClusterDescription CLUSTER = new ClusterDescription(
             "c1",
             OptionalInt.of(2),
