@@ -245,6 +245,7 @@ public final class Node implements AutoCloseable {
                 context.tasks(),
                 context.threads().bulk(),
                 consensus.reports()::report));
+        context.notices().add(() -> logs.notices(context.images().latest()));
         storage.state().watchPeers(consensus.liveness()::producerLimit);
         storage.state().watchBusy(consensus::busyPartitions);
         measureBudgets(context, consensus, coordinator);

@@ -257,6 +257,9 @@ final class LogRecovery {
                     endOffset = cursor.nextOffset();
                 }
             } catch (CorruptLogException e) {
+                if (e.isUnreadable()) {
+                    throw e;
+                }
                 requireDurable(files, validBytes, e.reason());
                 tailCut = new TailCut(files.log(), validBytes, size - validBytes, e.reason());
                 file.truncate(validBytes);

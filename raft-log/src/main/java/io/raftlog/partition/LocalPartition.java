@@ -55,6 +55,8 @@ public interface LocalPartition {
     /** Advances the log start offset on all replicas; completes with the resulting log start offset. */
     CompletableFuture<AppendResult> advanceLogStart(long offset);
 
+    default void reportDamage(String reason) {}
+
     default Set<Integer> inSyncFollowers() {
         return Set.of();
     }

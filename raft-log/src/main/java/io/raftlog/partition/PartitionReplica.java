@@ -513,9 +513,15 @@ public final class PartitionReplica implements LocalPartition {
         return machine.log() != verified;
     }
 
+    /** Records damage that a reader of this replica's batches has found. */
+    @Override
+    public void reportDamage(String reason) {
+        machine.damaged(reason);
+    }
+
     /**
-     * Describes the corruption that was found while reading an entry for a follower, or is empty if none was found. The
-     * corrupt entry is never sent, so that follower cannot catch up from this replica.
+     * Describes the damage that was found while reading for a follower or a consumer; empty if none was. A damaged entry is never
+     * sent, so a follower that needs it cannot catch up from this replica.
      */
     public Optional<String> damage() {
         return machine.damage();

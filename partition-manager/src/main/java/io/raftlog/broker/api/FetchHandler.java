@@ -95,7 +95,7 @@ public final class FetchHandler {
         return handle(
                 request,
                 new FetchRound.Order(isLimitedByNode(request) ? randomStart(request) : 0, true),
-                FetchHandler::prefetched);
+                this::prefetched);
     }
 
     /**
@@ -120,15 +120,32 @@ public final class FetchHandler {
     /**
      * Loads the records into the page cache, because the network thread that sends them must not wait for the disk.
      */
-    private static FetchReply<StoredBatches> prefetched(FetchReply<StoredBatches> found) {
-        for (Fetched<StoredBatches> partition : found.partitions()) {
+    private FetchReply<StoredBatches> prefetched(FetchReply<StoredBatches> found) {
+        return new FetchReply<>(load(found.partitions(), FetchHandler::prefetch), found::close);
+    }
+
+    private static Fetched<StoredBatches> prefetch(Fetched<StoredBatches> found) {
+        try {
+            found.batches().prefetch();
+            return found;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Loads the batches of each partition. A damaged partition fails alone. */
+    private <B> List<Fetched<B>> load(
+            List<Fetched<StoredBatches>> partitions, Function<Fetched<StoredBatches>, Fetched<B>> loader) {
+        List<Fetched<B>> loaded = new ArrayList<>(partitions.size());
+        for (Fetched<StoredBatches> found : partitions) {
             try {
-                partition.batches().prefetch();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
+                loaded.add(loader.apply(found));
+            } catch (UncheckedIOException e) {
+                RequestException failure = replicas.routing().unreadable(found.partition(), e);
+                loaded.add(loader.apply(Fetched.withoutRecords(found.partition(), Optional.of(failure), 0, 0)));
             }
         }
-        return found;
+        return loaded;
     }
 
     /**
@@ -156,14 +173,14 @@ public final class FetchHandler {
                 found -> readAll(found, first, lease));
     }
 
-    private static FetchReply<ByteBuffer> readAll(FetchReply<StoredBatches> found, int first, Lease lease) {
+    private FetchReply<ByteBuffer> readAll(FetchReply<StoredBatches> found, int first, Lease lease) {
         try (found) {
             List<Fetched<StoredBatches>> partitions = new ArrayList<>(found.partitions());
             for (int i = 0; i < partitions.size(); i++) {
                 int index = (first + i) % partitions.size();
                 partitions.set(index, withinMemory(partitions.get(index), lease));
             }
-            return new FetchReply<>(partitions.stream().map(FetchHandler::read).toList(), lease::release);
+            return new FetchReply<>(load(partitions, FetchHandler::read), lease::release);
         } catch (RuntimeException | Error e) {
             lease.release();
             throw e;

@@ -92,7 +92,7 @@ final class FetchRound {
                     denial.isPresent()
                             ? denied(target, denial.get())
                             : routing.find(target.partition())
-                                    .map(partition -> find(partition, target))
+                                    .map(partition -> findIfReadable(partition, target))
                                     .orElseGet(() -> noReplica(target)));
         }
     }
@@ -132,6 +132,15 @@ final class FetchRound {
      */
     List<CompletableFuture<Void>> changes() {
         return changes.stream().map(Supplier::get).toList();
+    }
+
+    private CompletableFuture<Fetched<StoredBatches>> findIfReadable(
+            LocalPartition partition, FetchRequest.Target target) {
+        try {
+            return find(partition, target);
+        } catch (UncheckedIOException e) {
+            return denied(target, routing.unreadable(target.partition(), e).refusal());
+        }
     }
 
     private CompletableFuture<Fetched<StoredBatches>> find(LocalPartition partition, FetchRequest.Target target) {

@@ -5,6 +5,7 @@ import io.raftlog.broker.cluster.PartitionLeaders;
 import io.raftlog.broker.runtime.LeaderRedirect;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.storage.LocalPartitions;
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
@@ -13,6 +14,7 @@ import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -65,6 +67,18 @@ public final class Routing {
     RequestException failure(PartitionId id, Refusal refusal) {
         boolean moved = refusal.code() == ErrorCode.NOT_LEADER || refusal.code() == ErrorCode.LEADERSHIP_LOST;
         return new RequestException(refusal, moved ? redirect(id) : Optional.empty());
+    }
+
+    /** Returns the error for a failed read of the local replica, and has the replica rebuilt if it is damaged. */
+    RequestException unreadable(PartitionId id, UncheckedIOException failure) {
+        if (!(failure.getCause() instanceof CorruptLogException damage)) {
+            throw failure;
+        }
+        find(id).ifPresent(replica -> replica.reportDamage(String.valueOf(damage.getMessage())));
+        String message = "the replica of " + name(id) + " on node " + nodeId + " is damaged";
+        return image().replicas(id).size() > 1
+                ? new RequestException(ErrorCode.NOT_LEADER, message + ", so another one takes over", "")
+                : new RequestException(ErrorCode.STORAGE_FAILED, message, "see the file: raftlog cluster health");
     }
 
     RequestException notLeader(PartitionId id) {

@@ -3,6 +3,7 @@ package io.raftlog.broker.storage;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.runtime.PeriodicTasks;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.log.Throttle;
 import io.raftlog.log.compaction.LogCleaner;
@@ -13,6 +14,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LogMaintainer;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -48,6 +50,7 @@ public final class LogMaintenance implements AutoCloseable {
 
     private final PeriodicTask retentionTask;
     private final PeriodicTask compactionTask;
+    private final ReplicaScrubber scrub;
     private final PeriodicTask scrubTask;
 
     /**
@@ -77,14 +80,14 @@ public final class LogMaintenance implements AutoCloseable {
                 settings.compactionInterval(),
                 clock);
         this.compactionTask = tasks.create("compaction", () -> compactions.run(images.latest()));
-        ReplicaScrubber scrub = new ReplicaScrubber(
+        this.scrub = new ReplicaScrubber(
                 config.nodeId(),
                 replicas::replicas,
                 reports,
                 settings.scrubInterval(),
                 new Throttle(SCRUB_BYTES_PER_SECOND),
                 System::nanoTime);
-        this.scrubTask = tasks.create("scrub", () -> scrub.run(images.latest()));
+        this.scrubTask = tasks.create("scrub", () -> scrub.run(images::latest));
     }
 
     public void start() {
@@ -108,6 +111,15 @@ public final class LogMaintenance implements AutoCloseable {
     /** Applies the topic settings in this image to the replicas of these partitions. */
     public void applyConfigs(MetadataImage image, Set<PartitionId> partitions) {
         retention.applyConfigs(image, partitions);
+    }
+
+    /** The partitions whose replica on this node is known to be damaged. */
+    public Set<PartitionId> damaged() {
+        return scrub.damage().keySet();
+    }
+
+    public List<StatusNotice> notices(MetadataImage image) {
+        return scrub.notices(image);
     }
 
     /** Starts a compaction now, at a user's request. */

@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.metadata.Commands;
@@ -7,15 +8,18 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -30,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * scrubbing, damage would be found only when another replica is lost and has to be copied from the damaged one.
  *
  * <p>Each replica is verified once after it is opened or copied, and then periodically. Damage that is detected while a
- * replica is sent to another node is also reported. Confined to one thread.
+ * replica is read for another node or a consumer is also reported. Confined to one thread, except {@link #damage}.
  */
 final class ReplicaScrubber {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaScrubber.class);
@@ -44,8 +48,9 @@ final class ReplicaScrubber {
     private final IoThrottle throttle;
     private final LongSupplier nanoTime;
     private final Map<PartitionReplica, Long> verifiedAt = new HashMap<>();
-    private final Set<PartitionReplica> damaged = new HashSet<>();
+    private final Map<PartitionReplica, String> damaged = new ConcurrentHashMap<>();
     private final Map<PartitionReplica, Long> reportedAt = new HashMap<>();
+    private long polledNanos;
 
     /**
      * @param replicas the serving replicas; a rebuilt replica is a new object
@@ -68,31 +73,53 @@ final class ReplicaScrubber {
     }
 
     /** Verifies at most one replica. Returns the delay before the next run. */
-    Duration run(MetadataImage image) {
+    Duration run(Supplier<MetadataImage> images) {
+        Optional<PartitionReplica> due =
+                poll(images.get()).stream().filter(this::isDue).findFirst();
+        due.ifPresent(replica -> verify(replica, images));
+        return due.isPresent() ? Duration.ZERO : POLL_INTERVAL;
+    }
+
+    /** Reports the damage that is known, and returns the open replicas. */
+    private Set<PartitionReplica> poll(MetadataImage image) {
+        polledNanos = nanoTime.getAsLong();
         Set<PartitionReplica> open = new LinkedHashSet<>(replicas.get());
         verifiedAt.keySet().retainAll(open);
-        damaged.retainAll(open);
-        // A replica whose files were replaced is no longer damaged.
-        damaged.removeIf(
-                replica -> replica.hasUnverifiedFiles() && replica.damage().isEmpty());
+        damaged.keySet().retainAll(open);
+        // A replica whose files were replaced is verified again.
+        damaged.keySet()
+                .removeIf(replica ->
+                        replica.hasUnverifiedFiles() && replica.damage().isEmpty());
         reportedAt.keySet().retainAll(open);
         open.forEach(replica -> replica.damage().ifPresent(found -> markDamaged(replica, found, image)));
-        Optional<PartitionReplica> due = open.stream().filter(this::isDue).findFirst();
-        due.ifPresent(replica -> verify(replica, image));
-        damaged.forEach(replica -> report(replica, image));
-        return due.isPresent() ? Duration.ZERO : POLL_INTERVAL;
+        damaged.keySet().forEach(replica -> report(replica, image));
+        return open;
+    }
+
+    /** What is wrong with each damaged replica. */
+    Map<PartitionId, String> damage() {
+        Map<PartitionId, String> all = new HashMap<>();
+        damaged.forEach((replica, found) -> all.put(replica.id(), found));
+        return all;
     }
 
     private boolean isDue(PartitionReplica replica) {
         Long last = verifiedAt.get(replica);
         return !interval.isZero()
-                && !damaged.contains(replica)
+                && !damaged.containsKey(replica)
                 && (last == null || replica.hasUnverifiedFiles() || nanoTime.getAsLong() - last >= interval.toNanos());
     }
 
-    private void verify(PartitionReplica replica, MetadataImage image) {
+    private void verify(PartitionReplica replica, Supplier<MetadataImage> images) {
+        MetadataImage image = images.get();
         try {
-            replica.verify(throttle);
+            replica.verify(bytes -> {
+                // A large replica takes hours, and the damage that consumers meet must not wait for it.
+                if (nanoTime.getAsLong() - polledNanos >= POLL_INTERVAL.toNanos()) {
+                    poll(images.get());
+                }
+                return throttle.acquire(bytes);
+            });
         } catch (CorruptLogException e) {
             markDamaged(replica, String.valueOf(e.getMessage()), image);
         } catch (IOException | RuntimeException e) {
@@ -102,7 +129,7 @@ final class ReplicaScrubber {
     }
 
     private void markDamaged(PartitionReplica replica, String found, MetadataImage image) {
-        if (damaged.add(replica)) {
+        if (damaged.putIfAbsent(replica, found) == null) {
             LOG.error("the replica of {} on this node is damaged: {}", image.nameOf(replica.id()), found);
         }
     }
@@ -124,5 +151,21 @@ final class ReplicaScrubber {
             reportedAt.put(replica, now);
             reports.accept(Commands.rebuildReplica(id, nodeId));
         }
+    }
+
+    /** Reports the damaged replicas that are not being rebuilt. Thread-safe. */
+    List<StatusNotice> notices(MetadataImage image) {
+        return damage().entrySet().stream()
+                .filter(found -> image.membership()
+                        .reassignment(found.getKey())
+                        .filter(step -> step.isRebuild() && step.involves(nodeId))
+                        .isEmpty())
+                .map(found -> new StatusNotice(
+                        ErrorCode.STORAGE_FAILED,
+                        "the replica of " + image.nameOf(found.getKey()) + " on node " + nodeId + " is damaged: "
+                                + found.getValue(),
+                        "check the disk. The replica is rebuilt if the partition has others; see the progress: raftlog partition list",
+                        Severity.PROBLEM))
+                .toList();
     }
 }

@@ -27,6 +27,18 @@ public final class CorruptLogException extends IOException {
         initCause(cause);
     }
 
+    /** An error of the device, such as a bad sector. */
+    public static CorruptLogException unreadable(Path file, long position, IOException cause) {
+        var unreadable = new CorruptLogException(file, position, "cannot be read: " + cause.getMessage());
+        unreadable.initCause(cause);
+        return unreadable;
+    }
+
+    /** Whether the device has failed the read. That is never a torn write, and a later read may succeed. */
+    public boolean isUnreadable() {
+        return getCause() instanceof IOException;
+    }
+
     public Path file() {
         return file;
     }

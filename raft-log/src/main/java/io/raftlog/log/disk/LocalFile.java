@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.OpenOption;
@@ -122,7 +123,11 @@ final class LocalFile implements DiskFile {
         try (FileChannel devNull = FileChannel.open(DEV_NULL, StandardOpenOption.WRITE)) {
             long done = 0;
             for (long sent = 1; sent > 0 && done < count; done += sent) {
-                sent = open.transferTo(position + done, count - done, devNull);
+                try {
+                    sent = open.transferTo(position + done, count - done, devNull);
+                } catch (IOException e) {
+                    throw readFailure(e, position + done);
+                }
             }
         }
     }
@@ -134,7 +139,7 @@ final class LocalFile implements DiskFile {
             int total = 0;
             while (target.hasRemaining()) {
                 staging.clear().limit(Math.min(staging.capacity(), target.remaining()));
-                int count = done(channel.read(staging, position + total), position + total);
+                int count = readOnce(staging, position + total);
                 if (count < 0) {
                     break;
                 }
@@ -145,6 +150,21 @@ final class LocalFile implements DiskFile {
         } finally {
             StagingBuffers.release(staging);
         }
+    }
+
+    private int readOnce(ByteBuffer target, long position) throws IOException {
+        try {
+            return done(channel.read(target, position), position);
+        } catch (IOException e) {
+            throw e.getCause() instanceof IOException cause ? readFailure(cause, position) : e;
+        }
+    }
+
+    /** A failed read of an open file counts as damage, so that the replica is repaired as after a wrong CRC. */
+    private IOException readFailure(IOException cause, long position) {
+        return cause instanceof ClosedChannelException
+                ? new IOException(path + " is closed", cause)
+                : CorruptLogException.unreadable(path, position, cause);
     }
 
     @Override

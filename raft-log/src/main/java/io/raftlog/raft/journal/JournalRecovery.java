@@ -1,5 +1,6 @@
 package io.raftlog.raft.journal;
 
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.raft.EntryPosition;
@@ -73,7 +74,7 @@ public final class JournalRecovery {
 
     private void read(Path path, DiskFile file, Map<Long, Long> sequences) throws IOException {
         ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
-        for (long start = 0; file.read(window.clear(), start) >= RecordHeader.BYTES; ) {
+        for (long start = 0; readOrZeros(file, window.clear(), start) >= RecordHeader.BYTES; ) {
             int at = 0;
             while (at <= window.position() - RecordHeader.BYTES) {
                 RecordHeader header = RecordHeader.decode(window, at);
@@ -108,9 +109,19 @@ public final class JournalRecovery {
 
     private static Optional<ByteBuffer> read(DiskFile file, long position, int length, int crc) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(length);
-        boolean valid = file.read(bytes, position) == length
+        boolean valid = readOrZeros(file, bytes, position) == length
                 && RecordHeader.crcOf(List.of(bytes.flip().duplicate())) == crc;
         return valid ? Optional.of(bytes) : Optional.empty();
+    }
+
+    /** Reads unreadable bytes as zeros, so that their records count as missing. */
+    private static int readOrZeros(DiskFile file, ByteBuffer target, long position) throws IOException {
+        try {
+            return file.read(target, position);
+        } catch (CorruptLogException unreadable) {
+            int count = (int) Math.max(0, Math.min(target.capacity(), file.size() - position));
+            return target.clear().put(new byte[count]).position();
+        }
     }
 
     /**
