@@ -11,6 +11,7 @@
     <triggeringPolicy class="ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy">
       <maxFileSize>10MB</maxFileSize>
     </triggeringPolicy>
+    <filter class="io.raftlog.broker.runtime.ElectionLogFilter"/>
     <encoder class="io.raftlog.broker.runtime.NodeLogEncoder">
       <format>${raftlog.log.format:-text}</format>
       <configuredLevel>${raftlog.log.level:-INFO}</configuredLevel>

@@ -19,6 +19,7 @@ import io.raftlog.peer.v1.Ping;
 import io.raftlog.protocol.Names;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.host.RaftPeers;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -124,7 +125,10 @@ final class AddressCheck {
         for (NodePort port : findings.raftPorts()) {
             Optional<String> reason =
                     consensus.host().peers().unreachable(new RaftMember(port.nodeId(), port.address()), movedTo(port));
-            findings.onProbe(port, reason.map(text -> new Fault(Cause.UNREACHABLE, text)));
+            findings.onProbe(
+                    port,
+                    reason.map(text -> new Fault(
+                            text.equals(RaftPeers.NO_RESPONSE) ? Cause.NO_RESPONSE : Cause.UNREACHABLE, text)));
             if (reason.isEmpty() && port.nodeId() != ping.getNodeId()) {
                 consensus.host().peers().port().call(port.nodeId(), PING, ping, INTERVAL);
             }

@@ -283,6 +283,14 @@ final class AddressFindings {
     private StatusNotice peerAddress(NodePort port, Fault fault) {
         Kind kind = port.kind();
         String keys = kind == Kind.RAFT ? kind.listenKey : kind.listenKey + " and " + kind.advertisedKey;
+        if (fault.cause == Cause.NO_RESPONSE) {
+            return notice(
+                    port,
+                    fault,
+                    "node " + port.nodeId() + " runs, but node " + raft.nodeId() + " gets no response from its "
+                            + port.label() + " at " + at(port, fault),
+                    "check whether either machine lacks CPU time, and compare " + keys + " of node " + port.nodeId());
+        }
         return notice(
                 port,
                 fault,

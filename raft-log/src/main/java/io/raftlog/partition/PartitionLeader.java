@@ -397,7 +397,7 @@ final class PartitionLeader {
                 ? Refusal.of(ErrorCode.NOT_LEADER, "the leader of term " + term + " was replaced")
                 : Refusal.of(
                         ErrorCode.LEADERSHIP_LOST,
-                        "leadership of term " + term + " was lost before the write was confirmed: " + cause);
+                        "leadership of term " + term + " was lost before the write was confirmed");
         entry.forEach(batch -> batch.future().complete(new AppendResult.Refused(refusal)));
         if (first) {
             onFailure.run();

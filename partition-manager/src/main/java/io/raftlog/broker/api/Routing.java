@@ -66,7 +66,11 @@ public final class Routing {
     /** Converts a refusal to an exception, and adds a redirect to the leader if the client should retry there. */
     RequestException failure(PartitionId id, Refusal refusal) {
         boolean moved = refusal.code() == ErrorCode.NOT_LEADER || refusal.code() == ErrorCode.LEADERSHIP_LOST;
-        return new RequestException(refusal, moved ? redirect(id) : Optional.empty());
+        // A replica does not know the name of its topic.
+        return moved
+                ? new RequestException(
+                        new Refusal(refusal.code(), name(id) + ": " + refusal.message(), refusal.hint()), redirect(id))
+                : new RequestException(refusal);
     }
 
     /** Returns the error for a failed read of the local replica, and has the replica rebuilt if it is damaged. */

@@ -8,9 +8,11 @@ import io.raftlog.raft.RemoteGroupState;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerTransport;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +23,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftPeers {
     private static final Logger LOG = LoggerFactory.getLogger(RaftPeers.class);
+    /** The result of {@link #unreachable} for a port that accepts the connection, as that of an overloaded node does. */
+    public static final String NO_RESPONSE = "no response in time";
+
     private static final UUID NO_GROUP = new UUID(0, 1); // Ratis rejects the zero UUID.
 
     private final PeerTransport transport;
@@ -71,6 +76,11 @@ public final class RaftPeers {
             return Optional.empty();
         } catch (IOException e) {
             Throwable root = Throwables.rootCause(e);
+            if (root instanceof TimeoutException
+                    || (root instanceof SocketTimeoutException
+                            && Throwables.message(root).startsWith("Read"))) {
+                return Optional.of(NO_RESPONSE);
+            }
             return Optional.of(
                     root instanceof UnknownHostException
                             ? "this machine cannot resolve the name "

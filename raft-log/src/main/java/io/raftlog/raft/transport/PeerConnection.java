@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -88,7 +89,8 @@ final class PeerConnection {
     void closeIfUnresponsive(long nanos) {
         boolean overdue = !inFlight.isEmpty() && System.nanoTime() - lastReplyNanos > nanos;
         if (overdue || socket.writer().busyNanos() > nanos) {
-            close(new IOException("no response from " + name + " for " + nanos / 1_000_000 + " ms"));
+            close(new IOException(
+                    "no response from " + name + " for " + nanos / 1_000_000 + " ms", new TimeoutException()));
         }
     }
 
