@@ -7,7 +7,10 @@ import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.leadership.LeaderBalancer;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.leadership.RefusalHandover;
+import io.raftlog.broker.cluster.liveness.Impairment;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
+import io.raftlog.broker.cluster.liveness.Liveness;
+import io.raftlog.broker.cluster.liveness.MetadataFreshness;
 import io.raftlog.broker.cluster.placement.CatchUpMonitor;
 import io.raftlog.broker.cluster.placement.HostedMetadataReplica;
 import io.raftlog.broker.cluster.placement.LevelRaiser;
@@ -33,6 +36,7 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.Command;
+import io.raftlog.model.PartitionId;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -42,6 +46,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -80,6 +85,7 @@ final class BackgroundTasks implements AutoCloseable {
     private final PeriodicTask noticeLogTask;
     private final PeriodicTask levelTask;
     private final PeriodicTask catchUpTask;
+    private final PeriodicTask impairmentTask;
 
     BackgroundTasks(NodeContext node, Storage storage, Consensus consensus, Serving serving, LogMaintenance logs)
             throws NodeStartException {
@@ -101,6 +107,7 @@ final class BackgroundTasks implements AutoCloseable {
         node.notices().add(voterStatus::notices);
         readiness.require(
                 () -> voterStatus.notices().stream().map(StatusNotice::message).findAny());
+        this.impairmentTask = watchImpairment(node, storage, consensus, readiness);
         this.catchUpTask = watchCatchUp(node, storage, consensus, readiness);
         this.registration = registration(node, storage, consensus, serving, replica, role);
         this.registrationTask = node.tasks().create("registration", registration::attempt);
@@ -134,7 +141,11 @@ final class BackgroundTasks implements AutoCloseable {
                 .create(
                         "refusal-handover",
                         new RefusalHandover(
-                                storage.space()::low,
+                                () -> storage.space().low()
+                                        || consensus.impairment().reason().isPresent(),
+                                () -> logs.damaged().stream()
+                                        .map(PartitionId::asUuid)
+                                        .collect(Collectors.toSet()),
                                 () -> serving.gate().refusal().isEmpty(),
                                 groups,
                                 transfer,
@@ -186,6 +197,22 @@ final class BackgroundTasks implements AutoCloseable {
         PlannerTask planner = new PlannerTask(
                 () -> consensus.metadata().leaderId() == nodeId, images::latest, repair, consensus.reports());
         this.plannerTask = node.tasks().create("planner", planner::run);
+    }
+
+    private static PeriodicTask watchImpairment(
+            NodeContext node, Storage storage, Consensus consensus, NodeReadiness readiness) {
+        Impairment impairment = consensus.impairment();
+        Liveness liveness = consensus.liveness();
+        node.notices().add(impairment::notices);
+        readiness.require(impairment::reason);
+        return node.tasks().create("impairment", () -> {
+            impairment.update(new Impairment.Observation(
+                    storage.epochs().writeLatencyMs(),
+                    liveness.heard().stream().collect(Collectors.toMap(id -> id, liveness::conditionOf)),
+                    consensus.metadata().leaderId(),
+                    consensus.freshness().lag().map(MetadataFreshness.Lag::age).orElse(Duration.ZERO)));
+            return Impairment.INTERVAL;
+        });
     }
 
     private static PeriodicTask watchCatchUp(
@@ -273,6 +300,7 @@ final class BackgroundTasks implements AutoCloseable {
             votersTask.wake();
             levelTask.wake();
             catchUpTask.wake();
+            impairmentTask.wake();
             clientPortCheckTask.wake();
         });
         admitted.copy()
@@ -325,6 +353,7 @@ final class BackgroundTasks implements AutoCloseable {
         balancerTask.interrupt();
         handoverTask.interrupt();
         catchUpTask.interrupt();
+        impairmentTask.interrupt();
         diskSpaceTask.close();
         moverTask.interrupt();
         plannerTask.interrupt();

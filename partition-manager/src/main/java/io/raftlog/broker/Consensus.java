@@ -11,6 +11,7 @@ import io.raftlog.broker.cluster.leadership.HostGroups;
 import io.raftlog.broker.cluster.leadership.HostReplicas;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
 import io.raftlog.broker.cluster.liveness.ElectionHistory;
+import io.raftlog.broker.cluster.liveness.Impairment;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.cluster.liveness.MajorityContact;
 import io.raftlog.broker.cluster.liveness.MetadataFreshness;
@@ -71,6 +72,7 @@ record Consensus(
         MetadataFreshness freshness,
         QuarantinedReplicas quarantined,
         Liveness liveness,
+        Impairment impairment,
         ElectionHistory elections,
         MajorityContact majority,
         NodeLevels levels,
@@ -96,7 +98,9 @@ record Consensus(
                 host,
                 config.addresses().raftAdvertised(),
                 new OpenFileGuard(OpenFileLimit::now, System::nanoTime),
-                id -> id != config.nodeId() && liveness.mayLead(id));
+                id -> id != config.nodeId() && liveness.mayLead(id),
+                (group, id) -> liveness.conditionOf(id).damaged().stream()
+                        .anyMatch(damaged -> damaged.asUuid().equals(group)));
         QuarantinedReplicas quarantined = new QuarantinedReplicas(
                 config.nodeId(), storage.directory().raft(), metadataGroupId, groups, images::latest);
         node.notices().add(quarantined::notices);
@@ -127,6 +131,7 @@ record Consensus(
                 freshness,
                 quarantined,
                 liveness,
+                new Impairment(config.nodeId()),
                 elections,
                 new MajorityContact(config.nodeId(), metadata::voters, liveness::peers),
                 new NodeLevels(id -> id == config.nodeId() ? Format.NEWEST_LEVEL : liveness.newestLevel(id)),

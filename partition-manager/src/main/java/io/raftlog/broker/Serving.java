@@ -37,6 +37,7 @@ import io.raftlog.broker.cluster.PartitionLeaders;
 import io.raftlog.broker.cluster.ProducerIds;
 import io.raftlog.broker.cluster.liveness.HeartbeatSender;
 import io.raftlog.broker.cluster.liveness.MetadataFreshness;
+import io.raftlog.broker.cluster.liveness.NodeCondition;
 import io.raftlog.broker.cluster.liveness.PeerLinks;
 import io.raftlog.broker.cluster.liveness.RaftPortLinks;
 import io.raftlog.broker.cluster.liveness.ReportedLeaders;
@@ -196,7 +197,7 @@ record Serving(
             listeners.add(info(each, advertised).build());
         }
         long incarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
-        servePeers(node, storage, consensus, gate, clientAddresses, kafkaAddresses, incarnation);
+        servePeers(node, storage, consensus, logs, gate, clientAddresses, kafkaAddresses, incarnation);
         LOG.info(
                 "node {} serves nodes at {}",
                 config.nodeId(),
@@ -220,6 +221,7 @@ record Serving(
             NodeContext node,
             Storage storage,
             Consensus consensus,
+            LogMaintenance logs,
             ServingGate gate,
             Map<String, NodeAddress> clientAddresses,
             Map<String, NodeAddress> kafkaAddresses,
@@ -230,7 +232,9 @@ record Serving(
                 config.timing().liveness().heartbeatInterval(),
                 () -> new PeerLinks.Beat(
                         incarnation,
-                        storage.space().low() || gate.refusal().isPresent(),
+                        storage.space().low()
+                                || gate.refusal().isPresent()
+                                || consensus.impairment().reason().isPresent(),
                         node.clock().ownMillis(),
                         consensus.freshness().ownVersion(),
                         new ReportedLeaders.Report(
@@ -241,7 +245,13 @@ record Serving(
                         clientAddresses,
                         Format.NEWEST_LEVEL,
                         storage.state().ownProducerLimit(),
-                        storage.state().fullPartitions()));
+                        storage.state().fullPartitions(),
+                        new NodeCondition(
+                                storage.space().low(),
+                                storage.epochs().writeLatencyMs(),
+                                consensus.metadata().replicaLeaderId() == config.nodeId(),
+                                consensus.liveness().heard(),
+                                logs.damaged())));
         node.resources().add(consensus.quorum().serve());
         node.resources().add(RaftPortLinks.servePreVotes(port, consensus.liveness()::handlePreVote));
         node.resources().add(port.serveStreams(HeartbeatSender.METHOD, heartbeats));
@@ -318,7 +328,11 @@ record Serving(
         var produce = new ProduceHandler(
                 routing,
                 inFlight,
-                storage.space()::refusal,
+                id -> storage.space()
+                        .refusal()
+                        .or(() -> consensus
+                                .liveness()
+                                .noMajorityWithSpace(node.images().latest().replicas(id))),
                 validation,
                 new PendingAppends(
                         routing,

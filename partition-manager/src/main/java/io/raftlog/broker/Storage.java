@@ -79,8 +79,7 @@ record Storage(
                         new LogSettings(config.storage().segmentBytes(), INDEX_INTERVAL_BYTES, files, indexes),
                         state::producerLimit),
                 node.threads().commits(),
-                new PartitionReplica.Seeds(
-                        new SeedReceiver(node.peerPort(), SeedSender.PARTITIONS), space::spare, downloads),
+                new PartitionReplica.Seeds(new SeedReceiver(node.peerPort(), SeedSender.PARTITIONS), space, downloads),
                 node.meter());
         node.resources()
                 .add(node.tasks().create("replica-state", () -> state.update(replicas, System.nanoTime())))

@@ -53,13 +53,13 @@ class UnreadyNodeTest {
             for (int write = 0; write < WRITES; write++) {
                 nodes.append(preferring, "c");
             }
-            assertThat(heartbeatOf(port, 3).getTakesNoRecords()).isTrue();
+            assertThat(heartbeatOf(port, 3).getDeclinesLeadership()).isTrue();
             assertThat(unready.ready()).isNotDone();
             assertThat(httpStatus(unready, "/health/live")).isEqualTo(200);
             assertThat(httpStatus(unready, "/health/ready")).isEqualTo(503);
 
             nodes.start();
-            eventually().until(() -> !heartbeatOf(port, 3).getTakesNoRecords());
+            eventually().until(() -> !heartbeatOf(port, 3).getDeclinesLeadership());
             assertThat(httpStatus(unready, "/health/ready")).isEqualTo(200);
             eventually().until(() -> nodes.leaderOf(preferring) == 3);
         }

@@ -12,9 +12,9 @@ import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
+import io.raftlog.partition.seed.ReplicaSpace;
 import io.raftlog.partition.seed.SeedOffer;
 import io.raftlog.partition.seed.SeedSource;
-import io.raftlog.partition.seed.SeedSpace;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.ProposalRejectedException;
@@ -60,7 +60,7 @@ public final class PartitionReplica implements LocalPartition {
      *
      * @param executor runs the blocking downloads; its thread count limits the number of concurrent downloads
      */
-    public record Seeds(SeedSource source, SeedSpace space, Executor executor) {}
+    public record Seeds(SeedSource source, ReplicaSpace space, Executor executor) {}
 
     /** Receives the events of a replica on the thread that causes them. Its methods must not block. */
     public interface Observer {
@@ -231,7 +231,7 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     private Refusal notLeader() {
-        return Refusal.of(ErrorCode.NOT_LEADER, "this node does not lead partition " + id + ", or is not ready to yet");
+        return Refusal.of(ErrorCode.NOT_LEADER, "this node does not lead the partition, or is not ready to yet");
     }
 
     /**
@@ -398,8 +398,7 @@ public final class PartitionReplica implements LocalPartition {
         Throwable cause = Futures.cause(failure);
         return cause instanceof ProposalRejectedException
                 ? notLeader()
-                : Refusal.of(
-                        ErrorCode.LEADERSHIP_LOST, "leadership was lost before the change was confirmed: " + cause);
+                : Refusal.of(ErrorCode.LEADERSHIP_LOST, "leadership was lost before the change was confirmed");
     }
 
     /**

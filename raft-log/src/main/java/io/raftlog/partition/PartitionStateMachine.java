@@ -211,6 +211,11 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     @Override
+    public boolean tryReserve(long bytes, boolean blocksCommit) {
+        return seed == null || seed.space().tryReserve(bytes, blocksCommit);
+    }
+
+    @Override
     public void write(EntryPosition position, ByteBuffer command, List<ByteBuffer> data) {
         if (!(PartitionLogCommandCodec.decode(command) instanceof AppendBatches append)) {
             throw new IllegalStateException(position + " has data but is not an append");

@@ -8,6 +8,7 @@ import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.seed.ReplicaSeeding;
+import io.raftlog.partition.seed.ReplicaSpace;
 import io.raftlog.partition.seed.SeedManifest;
 import io.raftlog.partition.seed.SeedRejectedException;
 import io.raftlog.partition.seed.SeedUnavailableException;
@@ -29,12 +30,18 @@ final class ReplicaSeed implements Closeable {
     private final Path directory;
     private final LogSettings settings;
     private final ReplicaSeeding seeding;
+    private final ReplicaSpace space;
 
     ReplicaSeed(PartitionId id, Path directory, LogSettings settings, PartitionReplica.Seeds seeds) {
         this.directory = directory;
         this.settings = settings;
+        this.space = seeds.space();
         this.seeding = new ReplicaSeeding(
                 id.asUuid(), directory, seeds.source(), seeds.space(), seeds.executor(), this::check);
+    }
+
+    ReplicaSpace space() {
+        return space;
     }
 
     /** See {@link ReplicaSeeding#ready}. */

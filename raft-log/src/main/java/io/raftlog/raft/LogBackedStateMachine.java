@@ -59,4 +59,13 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
      * flushed.
      */
     void truncate(long index);
+
+    /**
+     * Reserves disk space for the data of a leader's entries, and returns whether there is enough. Must not block.
+     *
+     * @param blocksCommit whether the group cannot commit the entries without this replica
+     */
+    default boolean tryReserve(long bytes, boolean blocksCommit) {
+        return true;
+    }
 }

@@ -119,6 +119,11 @@ public enum ErrorCode {
             "Some nodes of the cluster run a version that does not support this, or may be downgraded to one."),
     CATCHING_UP(
             4018, false, NO_REQUEST, "Replicas of the node are out of sync, so stopping another node may stop writes."),
+    NODE_IMPAIRED(
+            4019,
+            false,
+            NO_REQUEST,
+            "The node has a slow disk, a broken link or stale metadata, so other nodes lead in its place."),
     PORT_UNREACHABLE(4020, false, NO_REQUEST, "A node is unreachable at its advertised address."),
     COORDINATOR_FAILED(4021, false, NO_REQUEST, "The group coordinator failed to start."),
     NO_MAJORITY(4030, false, NO_REQUEST, "The node has no contact with a majority of the nodes, so it is not ready."),

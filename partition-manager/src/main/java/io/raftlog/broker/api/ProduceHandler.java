@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -79,7 +80,7 @@ public final class ProduceHandler {
 
     private final Routing routing;
     private final InFlightLimit inFlight;
-    private final Supplier<Optional<Refusal>> diskFull;
+    private final Function<PartitionId, Optional<Refusal>> diskFull;
     private final BatchValidation validation;
     private final PendingAppends appends;
     private final OpenTransactions transactions;
@@ -95,12 +96,13 @@ public final class ProduceHandler {
     /**
      * @param inFlight counts the bytes of all unacknowledged batches; its capacity limits only the batches of raftlog's
      *     own clients
-     * @param diskFull the refusal for a full disk; empty while this node has space for new records
+     * @param diskFull the refusal for a full disk; empty while this node and a majority of the partition's replicas
+     *     have space for new records
      */
     public ProduceHandler(
             Routing routing,
             InFlightLimit inFlight,
-            Supplier<Optional<Refusal>> diskFull,
+            Function<PartitionId, Optional<Refusal>> diskFull,
             BatchValidation validation,
             PendingAppends appends,
             OpenTransactions transactions,
@@ -307,6 +309,13 @@ public final class ProduceHandler {
             return validateAndAppend(sender, List.of(bytes), LocalPartition::append, Origin.PRODUCER, order)
                     .get(0);
         }
+        // Only a leader asks the gate. A node that has lost its leadership may also have stale metadata, and the gate's
+        // refusal
+        // would make the producer abort, instead of retrying at the new leader.
+        PartitionId id = sender.partition();
+        if (!leads(id)) {
+            return notLeader(id);
+        }
         RecordBatch header = RecordBatch.of(bytes);
         return transactions
                 .number(
@@ -315,6 +324,7 @@ public final class ProduceHandler {
                         header.producerEpoch(),
                         sender.partition(),
                         bytes.remaining())
+                .exceptionallyCompose(refused -> leads(id) ? CompletableFuture.failedFuture(refused) : notLeader(id))
                 .thenCompose(number -> {
                     PendingAppends.Append append = (partition, batches) -> batches.stream()
                             .map(batch -> partition.append(batch, number))
@@ -322,6 +332,16 @@ public final class ProduceHandler {
                     return validateAndAppend(sender, List.of(bytes), append, Origin.PRODUCER, order)
                             .get(0);
                 });
+    }
+
+    private boolean leads(PartitionId id) {
+        return routing.find(id)
+                .filter(partition -> partition.leadingEpoch() != 0)
+                .isPresent();
+    }
+
+    private <T> CompletableFuture<T> notLeader(PartitionId id) {
+        return routing.withReplica(id, follower -> routing.notLeader(id).toFuture());
     }
 
     private List<CompletableFuture<Appended>> validateAndAppend(
@@ -333,7 +353,7 @@ public final class ProduceHandler {
         }
         // Only the leader reports a full disk. A follower with a full disk returns NOT_LEADER instead, because the
         // leader's disk may have space.
-        Optional<Refusal> noSpace = diskFull.get()
+        Optional<Refusal> noSpace = diskFull.apply(id)
                 .filter(refusal -> partition
                         .status()
                         .filter(PartitionReplica.Status::leader)

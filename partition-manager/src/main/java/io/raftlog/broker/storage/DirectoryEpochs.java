@@ -11,8 +11,10 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BinaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,6 +58,11 @@ public final class DirectoryEpochs {
     private long ordinal;
 
     private volatile boolean checked;
+
+    /** When the write in progress began; empty if there is none. */
+    private volatile OptionalLong writingSinceNanos = OptionalLong.empty();
+
+    private volatile long lastWriteNanos;
 
     /**
      * Reads the epochs. A missing or damaged file is no sign of a rollback, so the directory then counts as unregistered.
@@ -172,7 +179,24 @@ public final class DirectoryEpochs {
         ByteBuffer out =
                 ByteBuffer.allocate(Long.BYTES + sequences.size() * PEER_BYTES).putLong(ordinal);
         sequences.forEach((peer, sequence) -> of(peer).writeTo(out.putInt(peer).putLong(sequence)));
-        file.write(out.flip());
+        long startNanos = System.nanoTime();
+        writingSinceNanos = OptionalLong.of(startNanos);
+        try {
+            file.write(out.flip());
+        } finally {
+            lastWriteNanos = System.nanoTime() - startNanos;
+            writingSinceNanos = OptionalLong.empty();
+        }
         own = new Own(ordinal, sequences);
+    }
+
+    /**
+     * How long the last {@link #save} took, or the current one if that is longer. Every node saves the same file each second, busy
+     * or not, so this compares their disks.
+     */
+    public long writeLatencyMs() {
+        OptionalLong since = writingSinceNanos;
+        return TimeUnit.NANOSECONDS.toMillis(
+                Math.max(lastWriteNanos, since.isPresent() ? System.nanoTime() - since.getAsLong() : 0));
     }
 }

@@ -3,6 +3,7 @@ package io.raftlog.broker.storage;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.partition.seed.ReplicaSpace;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.Severity;
@@ -12,18 +13,19 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Refuses new records while the disk has too little free space. Followers still accept entries from leaders on other
- * nodes. Writes are accepted again as soon as there is space.
+ * Refuses new records while the disk has too little free space. Followers may use half of that reserve, for the records
+ * that their leaders have already accepted. Writes are accepted again as soon as there is space.
  *
  * <p>If the disk fills up nevertheless, the failing write halts the node.
  *
  * <p>{@link #check} is confined to one thread; everything else is thread-safe.
  */
-public final class DiskSpaceGuard {
+public final class DiskSpaceGuard implements ReplicaSpace {
     private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceGuard.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final Duration LOW_SPACE_CHECK_INTERVAL = Duration.ofMillis(100);
@@ -41,6 +43,9 @@ public final class DiskSpaceGuard {
     private volatile long free;
     private volatile long total;
     private boolean checkFailing;
+
+    /** The bytes that followers have reserved since the last check. */
+    private final AtomicLong reserved = new AtomicLong();
 
     private DiskSpaceGuard(Path directory, DiskUsage space, SpaceLimits limits) {
         this.directory = directory;
@@ -92,6 +97,7 @@ public final class DiskSpaceGuard {
     public Duration check() {
         try {
             free = space.free();
+            reserved.set(0);
             total = space.total();
             if (!low && free < limits.writeBytes()) {
                 low = true;
@@ -142,8 +148,18 @@ public final class DiskSpaceGuard {
      * Returns the free bytes beyond {@link SpaceLimits#resumeBytes}, the free space at which a full node accepts
      * records again. The result may be negative.
      */
-    public long spare() throws IOException {
+    @Override
+    public long bytes() throws IOException {
         return space.free() - limits.resumeBytes();
+    }
+
+    @Override
+    public boolean tryReserve(long bytes, boolean blocksCommit) {
+        if (free - reserved.get() - bytes < (blocksCommit ? limits.startBytes() : limits.followerBytes())) {
+            return false;
+        }
+        reserved.addAndGet(bytes);
+        return true;
     }
 
     /** Returns the refusal for new records; empty if there is enough space. */

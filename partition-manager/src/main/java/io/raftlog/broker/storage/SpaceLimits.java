@@ -22,16 +22,20 @@ public record SpaceLimits(long writeBytes, long resumeBytes, long startBytes, lo
     /**
      * @param configuredBytes the free space below which records are refused; 0 for a twentieth of the disk, at least 32
      *     MiB and at most 1 GiB
-     * @param ballastBytes the configured size of the ballast file; it is capped at a fiftieth of the disk
+     * @param ballastBytes the configured size of the ballast file; it is capped at a fiftieth of the disk, if that
+     *     suffices for a start
      */
     public static SpaceLimits of(long configuredBytes, long ballastBytes, long totalBytes) {
         long write = configuredBytes > 0
                 ? configuredBytes
                 : Math.max(MIN_DEFAULT_BYTES, Math.min(MAX_DEFAULT_BYTES, totalBytes / 20));
+        long start = Math.min(START_BYTES, Math.max(MIB, totalBytes / 20));
         return new SpaceLimits(
-                write,
-                write + write / 10,
-                Math.min(START_BYTES, Math.max(MIB, totalBytes / 20)),
-                Math.min(ballastBytes, totalBytes / 50));
+                write, write + write / 10, start, Math.min(ballastBytes, Math.max(start + MIB, totalBytes / 50)));
+    }
+
+    /** The free space below which a follower refuses records, unless a commit needs it. */
+    long followerBytes() {
+        return Math.max(startBytes, Math.min(writeBytes, MAX_DEFAULT_BYTES) / 2);
     }
 }

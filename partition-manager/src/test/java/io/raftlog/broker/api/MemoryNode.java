@@ -265,7 +265,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
         return new ProduceHandler(
                 routing,
                 inFlight,
-                full,
+                partition -> full.get(),
                 new BatchValidation(task -> codecs.execute(task), Runnable::run, Long.MAX_VALUE),
                 new PendingAppends(routing, leaders, inFlight, partition -> {}, awaitLeader, this, Runnable::run),
                 (transactionalId, producerId, producerEpoch, partition, bytes) -> new RequestException(

@@ -118,8 +118,20 @@ class DiskSpaceGuardTest {
         assertThat(SpaceLimits.of(0, 16 * MIB, 10 * gib).writeBytes()).isEqualTo(512 * MIB);
         assertThat(SpaceLimits.of(0, 16 * MIB, 1000 * gib).writeBytes()).isEqualTo(gib);
         assertThat(SpaceLimits.of(5 * gib, 16 * MIB, 1000 * gib).writeBytes()).isEqualTo(5 * gib);
-        assertThat(SpaceLimits.of(0, 16 * MIB, 64 * MIB).ballastBytes()).isLessThan(2 * MIB);
+        assertThat(SpaceLimits.of(0, 16 * MIB, 64 * MIB).ballastBytes())
+                .isStrictlyBetween(SpaceLimits.of(0, 16 * MIB, 64 * MIB).startBytes(), 5 * MIB);
         assertThat(SpaceLimits.of(0, 16 * MIB, 64 * MIB).startBytes()).isLessThan(8 * MIB);
+    }
+
+    @Test
+    void followersLeaveHalfOfTheReserveUnlessACommitNeedsIt() throws Exception {
+        disk.freeWithoutFiles = 60 * MIB;
+        DiskSpaceGuard guard = open();
+
+        assertThat(guard.tryReserve(6 * MIB, false)).isTrue();
+        assertThat(guard.tryReserve(6 * MIB, false)).isFalse();
+        assertThat(guard.tryReserve(46 * MIB, true)).isTrue();
+        assertThat(guard.tryReserve(1, true)).as("the space for a start").isFalse();
     }
 
     private DiskSpaceGuard open() throws Exception {

@@ -12,13 +12,13 @@ import io.raftlog.log.PartitionLog;
 import io.raftlog.log.Throttle;
 import io.raftlog.partition.seed.RaftLogHolds;
 import io.raftlog.partition.seed.ReplicaSeeding;
+import io.raftlog.partition.seed.ReplicaSpace;
 import io.raftlog.partition.seed.SeedChunk;
 import io.raftlog.partition.seed.SeedContent;
 import io.raftlog.partition.seed.SeedFile;
 import io.raftlog.partition.seed.SeedManifest;
 import io.raftlog.partition.seed.SeedOffer;
 import io.raftlog.partition.seed.SeedSource;
-import io.raftlog.partition.seed.SeedSpace;
 import io.raftlog.partition.seed.SeedUnavailableException;
 import io.raftlog.peer.v1.SeedRequest;
 import io.raftlog.raft.EntryPosition;
@@ -54,7 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Transfers of replica files over real connections. */
 @Slow("transfers seeds between Raft ports")
 class SeedTransferTest {
-    private static final SeedSpace UNLIMITED_SPACE = () -> Long.MAX_VALUE;
+    private static final ReplicaSpace UNLIMITED_SPACE = () -> Long.MAX_VALUE;
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final UUID GROUP = new UUID(4, 2);
     private static final EntryPosition POSITION = new EntryPosition(3, 99);

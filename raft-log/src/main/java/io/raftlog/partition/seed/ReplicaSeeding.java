@@ -48,7 +48,7 @@ public final class ReplicaSeeding implements Closeable {
      *     time
      */
     public ReplicaSeeding(
-            UUID groupId, Path replica, SeedSource source, SeedSpace space, Executor executor, SeedCheck check) {
+            UUID groupId, Path replica, SeedSource source, ReplicaSpace space, Executor executor, SeedCheck check) {
         Disk disk = new LocalDisk();
         this.groupId = groupId;
         this.source = source;

@@ -27,10 +27,10 @@ final class SeedDownload {
 
     private final Disk disk;
     private final Path directory;
-    private final SeedSpace space;
+    private final ReplicaSpace space;
     private final SeedCheck check;
 
-    SeedDownload(Disk disk, Path directory, SeedSpace space, SeedCheck check) {
+    SeedDownload(Disk disk, Path directory, ReplicaSpace space, SeedCheck check) {
         this.disk = disk;
         this.directory = directory;
         this.space = space;

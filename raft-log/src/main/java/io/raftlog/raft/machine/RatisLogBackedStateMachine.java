@@ -5,6 +5,7 @@ import io.raftlog.raft.DamagedEntryException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.LogBackedStateMachine;
+import io.raftlog.raft.NoSpaceException;
 import io.raftlog.raft.checkpoint.Checkpointer;
 import io.raftlog.raft.gate.DurableMark;
 import io.raftlog.raft.ratis.Bytes;
@@ -12,9 +13,11 @@ import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
@@ -33,6 +36,9 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
      */
     private static final long MAX_UNREPLICATED_BYTES = HeapShare.UNREPLICATED.bytes();
 
+    /** An entry that is still uncommitted this long after its refusal needs this replica. */
+    private static final long COMMIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     /**
@@ -46,6 +52,11 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     private final LogBackedStateMachine machine;
     private final Executor reads;
     private final UnreplicatedData recent;
+
+    /** The first entry of the last append that found no space, and when it first did. A group's appends do not overlap. */
+    private volatile long refusedIndex = -1;
+
+    private volatile long refusedNanos;
 
     public RatisLogBackedStateMachine(
             LogBackedStateMachine machine,
@@ -74,6 +85,34 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
             throw new StateMachineException("not admitted in term " + term, null, false);
         }
         return transaction;
+    }
+
+    /** @throws NoSpaceException if the entries' data would use up the disk's reserve */
+    @Override
+    public void validate(AppendEntriesRequestProto request) throws IOException {
+        super.validate(request);
+        long bytes = 0;
+        for (LogEntryProto entry : request.getEntriesList()) {
+            bytes += entry.getStateMachineLogEntry()
+                    .getStateMachineEntry()
+                    .getStateMachineData()
+                    .size();
+        }
+        if (bytes == 0) {
+            return;
+        }
+        long first = request.getEntries(0).getIndex();
+        // An entry that cannot commit would also block a trim, and the reads of the next leader.
+        boolean blocksCommit = first == refusedIndex
+                && first > request.getLeaderCommit()
+                && System.nanoTime() - refusedNanos >= COMMIT_TIMEOUT_NANOS;
+        if (!machine.tryReserve(bytes, blocksCommit)) {
+            if (first != refusedIndex) {
+                refusedIndex = first;
+                refusedNanos = System.nanoTime();
+            }
+            throw new NoSpaceException();
+        }
     }
 
     private void checkData(TransactionContext transaction) throws StateMachineException {

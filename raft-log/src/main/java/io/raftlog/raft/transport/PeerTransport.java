@@ -92,6 +92,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private static final long MAX_IN_FLIGHT_BYTES = Math.min(16 << 20, HeapShare.PEER_FRAMES.bytes() * 7 / 16);
 
     private static final long MAX_CATCH_UP_BYTES = 4 << 20;
+    private static final Duration NO_SPACE_BACKOFF = Duration.ofSeconds(1);
     /** Size of the largest message to another node. */
     public static final int MAX_MESSAGE_BYTES = 18 << 20;
 
@@ -111,6 +112,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final Map<RaftGroupId, HeartbeatRounds> rounds = new ConcurrentHashMap<>();
     private final Map<RaftGroupId, GrantedVotes> granted = new ConcurrentHashMap<>();
     private final Map<RaftPeerId, Executor> replies = new ConcurrentHashMap<>();
+    private final Map<RaftPeerId, Long> noSpaceNanos = new ConcurrentHashMap<>();
     private final CoalescedHeartbeats heartbeats = new CoalescedHeartbeats(this::sendHeartbeat);
     private final AppendBudget appends = new AppendBudget(MAX_IN_FLIGHT_BYTES, MAX_CATCH_UP_BYTES);
     private final ScheduledExecutorService timeoutExecutor =
@@ -347,6 +349,17 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     CoalescedHeartbeats heartbeats() {
         return heartbeats;
+    }
+
+    /** Pauses the catch-up of all groups on a node that has no disk space, because each retry would send megabytes. */
+    void pauseCatchUp(RaftPeerId peer) {
+        noSpaceNanos.put(peer, System.nanoTime());
+    }
+
+    /** The rest of that pause; not positive if there is none. */
+    long catchUpPauseNanos(RaftPeerId peer) {
+        Long refusedNanos = noSpaceNanos.get(peer);
+        return refusedNanos == null ? 0 : refusedNanos + NO_SPACE_BACKOFF.toNanos() - System.nanoTime();
     }
 
     GroupActivity activity() {

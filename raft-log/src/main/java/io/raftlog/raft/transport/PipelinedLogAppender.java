@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.raft.NoSpaceException;
 import io.raftlog.raft.workaround.LatchedSignal;
 import io.raftlog.raft.workaround.RequestEntries;
 import java.io.IOException;
@@ -168,7 +169,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         if (firstAvailable != null) {
             notifyInstallSnapshot(firstAvailable);
         }
-        long bytes = firstAvailable == null && !window.isFull() ? acquireBudget() : NO_ENTRIES;
+        long bytes =
+                firstAvailable == null && !window.isFull() && catchUpPauseNanos() <= 0 ? acquireBudget() : NO_ENTRIES;
         if (bytes != NO_ENTRIES || getHeartbeatWaitTimeMs() <= 0) {
             append(bytes);
         }
@@ -190,6 +192,10 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         long pause = pausedUntilNanos - System.nanoTime();
         if (pause > 0) {
             return pause;
+        }
+        long catchUpPause = catchUpPauseNanos();
+        if (catchUpPause > 0) {
+            return Math.min(catchUpPause, TimeUnit.MILLISECONDS.toNanos(getHeartbeatWaitTimeMs()));
         }
         boolean more = hasAppendEntries() || hasUnsentCommit();
         if (more && !window.isFull()) {
@@ -253,6 +259,12 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             coalesced = false;
             work.signal();
         }
+    }
+
+    private long catchUpPauseNanos() {
+        return getFollower().getNextIndex() > getRaftLog().getLastCommittedIndex()
+                ? 0
+                : getServerRpc().catchUpPauseNanos(getFollowerId());
     }
 
     private boolean isPaused() {
@@ -413,6 +425,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             return;
         }
         lag.onReply(false);
+        if (NoSpaceException.isCauseOf(failure)) {
+            getServerRpc().pauseCatchUp(getFollowerId());
+        }
         if (count == 1 && isRunning()) {
             // Debug level is enough, because Peers logs an unreachable node once for all groups.
             LOG.debug("{}: the follower is not responding; will retry: {}", this, failure.getMessage());

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 
 /**
@@ -25,8 +26,14 @@ import java.util.function.IntPredicate;
  *
  * @param ownAddress where other nodes reach this node's Raft port
  * @param isRunningPeer tests whether a node is a peer that is running and eligible for leadership
+ * @param damaged tests whether a group's replica on another node is damaged
  */
-public record HostGroups(RaftHost host, NodeAddress ownAddress, OpenFileGuard files, IntPredicate isRunningPeer)
+public record HostGroups(
+        RaftHost host,
+        NodeAddress ownAddress,
+        OpenFileGuard files,
+        IntPredicate isRunningPeer,
+        BiPredicate<UUID, Integer> damaged)
         implements RaftGroups {
     @Override
     public void add(UUID groupId, List<RaftMember> members, ReplicaHistory history) throws IOException {
@@ -99,5 +106,10 @@ public record HostGroups(RaftHost host, NodeAddress ownAddress, OpenFileGuard fi
     @Override
     public CompletableFuture<Boolean> transferLeadership(UUID groupId, int toNodeId, Duration timeout) {
         return host.transferLeadership(groupId, toNodeId, timeout);
+    }
+
+    @Override
+    public boolean isDamagedOn(UUID groupId, int nodeId) {
+        return damaged.test(groupId, nodeId);
     }
 }

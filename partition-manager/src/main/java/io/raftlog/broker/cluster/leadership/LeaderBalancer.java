@@ -166,7 +166,7 @@ public final class LeaderBalancer {
 
     /** Returns whether this node leads the partition and the preferred leader is ready to take over. */
     private boolean mayTakeOver(PartitionId id, int preferred) {
-        if (preferred == nodeId || !mayLead.test(preferred)) {
+        if (preferred == nodeId || !mayLead.test(preferred) || groups.isDamagedOn(id.asUuid(), preferred)) {
             // Check this before reading the group's status, which costs a hundred times as much.
             return false;
         }

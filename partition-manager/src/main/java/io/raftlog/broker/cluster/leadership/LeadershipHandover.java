@@ -12,12 +12,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers the leadership of all groups that this node leads to caught-up followers, when the node is about to stop or
- * refuses new records.
+ * Transfers the leadership of all groups that this node leads to caught-up followers, when the node is about to stop or cannot lead.
  *
  * <p>Confined to one thread.
  */
@@ -27,6 +27,7 @@ public final class LeadershipHandover {
     static final int MAX_CONCURRENT_TRANSFERS = 8;
 
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     private record Transfer(UUID group, int successor) {}
 
@@ -40,6 +41,9 @@ public final class LeadershipHandover {
      */
     private final Set<Transfer> tried = new HashSet<>();
 
+    /** Whether the node is about to stop. It then awaits each election, which may need its vote. */
+    private boolean stopping;
+
     /**
      * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead tests whether a node is eligible for leadership
@@ -52,7 +56,8 @@ public final class LeadershipHandover {
 
     /** Calls {@link #handOver} for a node that is stopping, and logs how many groups the node still leads. */
     public void handOverBeforeStop(Duration timeout) throws InterruptedException {
-        int handedOver = handOver(timeout);
+        stopping = true;
+        int handedOver = handOver(groups::open, timeout);
         long remaining = groups.open().stream()
                 .filter(group ->
                         groups.status(group).filter(RaftGroupStatus::leader).isPresent())
@@ -65,14 +70,14 @@ public final class LeadershipHandover {
     }
 
     /**
-     * Transfers leadership until no group led by this node has an eligible successor, or until the timeout expires.
+     * Transfers leadership until none of these groups that this node leads has an eligible successor, or until the timeout expires.
      *
      * @return how many groups were handed over
      */
-    int handOver(Duration timeout) throws InterruptedException {
+    int handOver(Supplier<Set<UUID>> candidates, Duration timeout) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
         int handedOver = 0;
-        List<Transfer> transfers = transfers();
+        List<Transfer> transfers = transfers(candidates.get());
         while (!transfers.isEmpty() && System.nanoTime() < deadlineNanos) {
             for (int i = 0; i < transfers.size() && System.nanoTime() < deadlineNanos; i += MAX_CONCURRENT_TRANSFERS) {
                 // A successor may have failed since the transfers were planned.
@@ -82,18 +87,19 @@ public final class LeadershipHandover {
                                 .toList();
                 handedOver += run(batch, deadlineNanos);
             }
-            transfers = transfers();
+            transfers = transfers(candidates.get());
         }
         return handedOver;
     }
 
-    private List<Transfer> transfers() {
+    private List<Transfer> transfers(Set<UUID> candidates) {
         List<Transfer> transfers = new ArrayList<>();
-        for (UUID group : groups.open()) {
+        for (UUID group : candidates) {
             List<Transfer> possible = groups.status(group)
                     .filter(RaftGroupStatus::leader)
                     .map(status -> TransferTargets.caughtUp(status, contactTimeout)
-                            .filter(follower -> mayLead.test(follower.nodeId()))
+                            .filter(follower ->
+                                    mayLead.test(follower.nodeId()) && !groups.isDamagedOn(group, follower.nodeId()))
                             .map(follower -> new Transfer(group, follower.nodeId()))
                             .filter(transfer -> !tried.contains(transfer))
                             .toList())
@@ -116,18 +122,27 @@ public final class LeadershipHandover {
         int succeeded = 0;
         for (int i = 0; i < transfers.size(); i++) {
             tried.add(transfers.get(i));
-            succeeded += succeeded(running.get(i), timeout) ? 1 : 0;
+            succeeded += succeeded(transfers.get(i).group(), running.get(i), System.nanoTime() + timeout) ? 1 : 0;
         }
         return succeeded;
     }
 
-    private static boolean succeeded(CompletableFuture<Boolean> transfer, long timeoutNanos)
+    /** A node with a slow disk steps down at once, but completes the transfer only after it has forced the new term. */
+    private boolean succeeded(UUID group, CompletableFuture<Boolean> transfer, long deadlineNanos)
             throws InterruptedException {
-        try {
-            return transfer.get(timeoutNanos, TimeUnit.NANOSECONDS);
-        } catch (ExecutionException | TimeoutException e) {
-            LOG.debug("a leadership transfer failed", e);
-            return false;
+        while (System.nanoTime() - deadlineNanos < 0) {
+            try {
+                return transfer.get(POLL_INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+            } catch (TimeoutException pending) {
+                if (!stopping
+                        && groups.status(group).filter(RaftGroupStatus::leader).isEmpty()) {
+                    return true;
+                }
+            } catch (ExecutionException e) {
+                LOG.debug("a leadership transfer failed", e);
+                return false;
+            }
         }
+        return false;
     }
 }

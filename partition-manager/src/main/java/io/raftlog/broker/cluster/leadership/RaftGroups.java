@@ -47,6 +47,9 @@ public interface RaftGroups {
     /** Probes whether another node has a group open. May block for seconds. */
     boolean isOpenOn(UUID groupId, RaftMember node);
 
+    /** Whether another node has reported that its replica is damaged. Such a replica votes, but should not lead. */
+    boolean isDamagedOn(UUID groupId, int nodeId);
+
     CompletableFuture<Void> setMembers(UUID groupId, List<RaftMember> voters);
 
     CompletableFuture<Void> resign(UUID groupId);

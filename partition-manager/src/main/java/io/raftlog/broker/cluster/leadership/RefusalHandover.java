@@ -1,14 +1,18 @@
 package io.raftlog.broker.cluster.leadership;
 
 import java.time.Duration;
+import java.util.Set;
+import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands leadership over to other nodes while this node refuses new records, because its disk is nearly full or it is
- * not ready. It keeps trying, because a transfer may fail, and an election may bring leadership back.
+ * Hands leadership over to other nodes while this node cannot do a leader's work: it is not ready, its disk is
+ * full, it is impaired, or a replica is damaged. It keeps trying, because a transfer may fail, and an election may bring
+ * leadership back.
  *
  * <p>Confined to one thread.
  */
@@ -22,7 +26,8 @@ public final class RefusalHandover {
      */
     private static final int STARTUP_GRACE_PASSES = 5;
 
-    private final BooleanSupplier diskLow;
+    private final BooleanSupplier unfit;
+    private final Supplier<Set<UUID>> damaged;
     private final BooleanSupplier ready;
     private final RaftGroups groups;
     private final Duration contactTimeout;
@@ -31,19 +36,22 @@ public final class RefusalHandover {
     private int unreadyPasses;
 
     /**
-     * @param diskLow whether this node refuses new records for lack of disk space
+     * @param unfit whether this node's disk is full, or the node is impaired
+     * @param damaged the groups whose replica on this node is damaged
      * @param ready whether this node is ready
      * @param contactTimeout a follower counts as alive if it responded within this time
-     * @param mayLead tests whether a node accepts new records; a node that refuses them would transfer the leadership
+     * @param mayLead tests whether a node may lead; any other would transfer the leadership
      *     back
      */
     public RefusalHandover(
-            BooleanSupplier diskLow,
+            BooleanSupplier unfit,
+            Supplier<Set<UUID>> damaged,
             BooleanSupplier ready,
             RaftGroups groups,
             Duration contactTimeout,
             IntPredicate mayLead) {
-        this.diskLow = diskLow;
+        this.unfit = unfit;
+        this.damaged = damaged;
         this.ready = ready;
         this.groups = groups;
         this.contactTimeout = contactTimeout;
@@ -52,11 +60,11 @@ public final class RefusalHandover {
 
     public Duration run() throws InterruptedException {
         unreadyPasses = ready.getAsBoolean() ? 0 : unreadyPasses + 1;
-        if (diskLow.getAsBoolean() || unreadyPasses > STARTUP_GRACE_PASSES) {
-            int handedOver = new LeadershipHandover(groups, contactTimeout, mayLead).handOver(HANDOVER_TIMEOUT);
-            if (handedOver > 0) {
-                LOG.info("handed over {} groups to nodes that accept new records", handedOver);
-            }
+        boolean all = unfit.getAsBoolean() || unreadyPasses > STARTUP_GRACE_PASSES;
+        int handedOver = new LeadershipHandover(groups, contactTimeout, mayLead)
+                .handOver(all ? groups::open : damaged, HANDOVER_TIMEOUT);
+        if (handedOver > 0) {
+            LOG.info("handed over {} groups that this node cannot lead", handedOver);
         }
         return CHECK_INTERVAL;
     }

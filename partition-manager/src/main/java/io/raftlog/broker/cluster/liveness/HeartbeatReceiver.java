@@ -100,7 +100,7 @@ final class HeartbeatReceiver implements AutoCloseable {
         }
         return new PeerLinks.Beat(
                 heartbeat.getIncarnation(),
-                heartbeat.getTakesNoRecords(),
+                heartbeat.getDeclinesLeadership(),
                 heartbeat.getTimeMs(),
                 heartbeat.getMetadataVersion(),
                 new ReportedLeaders.Report(first, epochs, inSync),
@@ -110,7 +110,15 @@ final class HeartbeatReceiver implements AutoCloseable {
                 heartbeat.getProducerLimit(),
                 heartbeat.getFullPartitionsList().stream()
                         .map(Protos::partitionId)
-                        .collect(Collectors.toSet()));
+                        .collect(Collectors.toSet()),
+                new NodeCondition(
+                        heartbeat.getDiskFull(),
+                        heartbeat.getDiskLatencyMs(),
+                        heartbeat.getLeadsMetadata(),
+                        Set.copyOf(heartbeat.getHeardList()),
+                        heartbeat.getDamagedPartitionsList().stream()
+                                .map(Protos::partitionId)
+                                .collect(Collectors.toSet())));
     }
 
     private static Map<String, NodeAddress> addresses(Map<String, String> byListener) {

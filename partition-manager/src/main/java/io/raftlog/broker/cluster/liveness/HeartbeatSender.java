@@ -65,11 +65,16 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
     private static Heartbeat encode(PeerLinks.Beat beat, ReportedLeaders.Report reported) {
         Heartbeat.Builder heartbeat = Heartbeat.newBuilder()
                 .setIncarnation(beat.incarnation())
-                .setTakesNoRecords(beat.takesNoRecords())
+                .setDeclinesLeadership(beat.declinesLeadership())
                 .setTimeMs(beat.timeMs())
                 .setMetadataVersion(beat.metadataVersion())
                 .setNewestLevel(beat.newestLevel())
-                .setProducerLimit(beat.producerLimit());
+                .setProducerLimit(beat.producerLimit())
+                .setDiskFull(beat.condition().diskFull())
+                .setDiskLatencyMs(beat.condition().diskLatencyMs())
+                .setLeadsMetadata(beat.condition().leadsMetadata())
+                .addAllHeard(beat.condition().heard());
+        beat.condition().damaged().forEach(partition -> heartbeat.addDamagedPartitions(Protos.partitionId(partition)));
         beat.fullPartitions().forEach(partition -> heartbeat.addFullPartitions(Protos.partitionId(partition)));
         beat.kafkaAddresses().forEach((name, address) -> heartbeat.putKafkaAddresses(name, address.toString()));
         beat.clientAddresses().forEach((name, address) -> heartbeat.putClientAddresses(name, address.toString()));

@@ -5,8 +5,11 @@ import io.raftlog.broker.config.LivenessSettings;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -145,11 +148,45 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     }
 
     /**
-     * Whether a node may become a leader: it is not suspected, and it accepts records according to its last heartbeat.
+     * Whether a node may become a leader: it is not suspected, and its last heartbeat does not decline that.
      */
     public boolean mayLead(int node) {
         PeerLinks.Beat last = lastBeats.get(node);
-        return !suspects(node) && (last == null || !last.takesNoRecords());
+        return !suspects(node) && (last == null || !last.declinesLeadership());
+    }
+
+    /** The condition of another node, according to its last heartbeat. */
+    public NodeCondition conditionOf(int node) {
+        PeerLinks.Beat last = lastBeats.get(node);
+        return last == null ? NodeCondition.UNKNOWN : last.condition();
+    }
+
+    /** Returns the refusal for new records if they could be committed only with one of these nodes whose disk is full. */
+    public Optional<Refusal> noMajorityWithSpace(List<Integer> replicas) {
+        List<Integer> full = new ArrayList<>();
+        int usable = 0;
+        for (int node : replicas) {
+            if (conditionOf(node).diskFull()) {
+                full.add(node);
+            } else if (!suspects(node)) {
+                usable++;
+            }
+        }
+        return full.isEmpty() || 2 * usable > replicas.size()
+                ? Optional.empty()
+                : Optional.of(new Refusal(
+                        ErrorCode.STORAGE_FULL,
+                        "no majority of the replicas has space for new records: the disks of nodes " + full
+                                + " are full; reads continue",
+                        "delete records or free space there; see the details: raftlog cluster health"));
+    }
+
+    /** The nodes whose heartbeats arrive. */
+    public Set<Integer> heard() {
+        return peers.stream()
+                .filter(peer -> peer.state() == PeerHealth.State.HEARD)
+                .map(PeerHealth::nodeId)
+                .collect(Collectors.toSet());
     }
 
     /** The partitions that the other nodes lead, according to their heartbeats. */

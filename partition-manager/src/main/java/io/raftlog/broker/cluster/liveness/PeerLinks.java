@@ -17,7 +17,7 @@ public interface PeerLinks extends AutoCloseable {
      * A heartbeat: a node's report of its own state.
      *
      * @param incarnation identifies one run of the node; it changes with each restart
-     * @param takesNoRecords whether the node refuses new records, because its disk is nearly full, or it is not ready
+     * @param declinesLeadership whether the node is not ready, its disk is full, or it is {@linkplain Impairment impaired}
      * @param timeMs the node's wall-clock time in milliseconds since the epoch; 0 if unknown
      * @param metadataVersion the version of the node's metadata
      * @param leads the partitions that the node leads
@@ -29,7 +29,7 @@ public interface PeerLinks extends AutoCloseable {
      */
     record Beat(
             long incarnation,
-            boolean takesNoRecords,
+            boolean declinesLeadership,
             long timeMs,
             long metadataVersion,
             ReportedLeaders.Report leads,
@@ -37,7 +37,8 @@ public interface PeerLinks extends AutoCloseable {
             Map<String, NodeAddress> clientAddresses,
             int newestLevel,
             int producerLimit,
-            Set<PartitionId> fullPartitions) {}
+            Set<PartitionId> fullPartitions,
+            NodeCondition condition) {}
 
     /** Receives the events of the heartbeat streams. Called from any thread, in order for each node. */
     interface Listener {

@@ -13,6 +13,7 @@ import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.RaftMember;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -137,7 +138,7 @@ public final class ReplicaMover {
         UUID group = step.partition().asUuid();
         Optional<RaftGroupStatus.Follower> successor = TransferTargets.caughtUp(status, contactTimeout)
                 .filter(follower -> wanted.contains(follower.nodeId()))
-                .findFirst();
+                .min(Comparator.comparing(follower -> groups.isDamagedOn(group, follower.nodeId())));
         if (successor.isPresent()) {
             log(
                     group,

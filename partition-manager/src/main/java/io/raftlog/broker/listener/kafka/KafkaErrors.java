@@ -155,6 +155,7 @@ final class KafkaErrors {
                     NODE_REMOVED,
                     TRANSACTION_OUTCOME_LOST,
                     CATCHING_UP,
+                    NODE_IMPAIRED,
                     REPLICA_DIVERGED,
                     NODE_DOWN,
                     REPAIR_BLOCKED,

@@ -44,6 +44,7 @@ public final class MemoryGroups implements RaftGroups {
     public Runnable onRemoval = () -> {};
 
     final List<Transfer> transfers = new ArrayList<>();
+    final Set<Integer> damagedNodes = new HashSet<>();
     boolean transfersSucceed = true;
 
     /** The groups whose transfers fail even if {@link #transfersSucceed}. */
@@ -152,5 +153,10 @@ public final class MemoryGroups implements RaftGroups {
 
     private static RaftGroupStatus following(int leaderId) {
         return new RaftGroupStatus(2, leaderId, false, false, 0, 0, List.of());
+    }
+
+    @Override
+    public boolean isDamagedOn(UUID groupId, int nodeId) {
+        return damagedNodes.contains(nodeId);
     }
 }

@@ -17,8 +17,14 @@ class RefusalHandoverTest {
     private final AtomicBoolean diskLow = new AtomicBoolean();
     private final AtomicBoolean ready = new AtomicBoolean(true);
     private final Set<Integer> alsoRefusing = new HashSet<>();
+    private final Set<UUID> damaged = new HashSet<>();
     private final RefusalHandover handover = new RefusalHandover(
-            diskLow::get, ready::get, groups, Duration.ofSeconds(2), node -> !alsoRefusing.contains(node));
+            diskLow::get,
+            () -> damaged,
+            ready::get,
+            groups,
+            Duration.ofSeconds(2),
+            node -> !alsoRefusing.contains(node));
 
     @Test
     void withEnoughSpaceLeadershipStays() throws Exception {
@@ -108,5 +114,17 @@ class RefusalHandoverTest {
         handover.run();
 
         assertThat(groups.transfers).isEmpty();
+    }
+
+    @Test
+    void aDamagedReplicaHandsOverToAnIntactOne() throws Exception {
+        groups.lead(GROUP, 7, follower(2, 0, 10), follower(3, 0, 10));
+        groups.lead(new UUID(17, 43), 7, follower(3, 0, 10));
+        damaged.add(GROUP);
+        groups.damagedNodes.add(2);
+
+        handover.run();
+
+        assertThat(groups.transfers).containsExactly(new MemoryGroups.Transfer(GROUP, 3));
     }
 }

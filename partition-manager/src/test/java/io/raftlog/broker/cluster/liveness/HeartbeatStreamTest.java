@@ -60,7 +60,8 @@ class HeartbeatStreamTest {
                                 Map.of(),
                                 1,
                                 77,
-                                Set.of(FULL))));
+                                Set.of(FULL),
+                                NodeCondition.UNKNOWN)));
     }
 
     private Liveness watcher(PeerPort port) {

@@ -11,6 +11,7 @@ import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.cluster.liveness.ElectableReplica;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.cluster.liveness.MetadataFreshness;
+import io.raftlog.broker.cluster.liveness.NodeCondition;
 import io.raftlog.broker.cluster.liveness.PeerLinks;
 import io.raftlog.broker.cluster.liveness.PreVoteRequest;
 import io.raftlog.broker.cluster.liveness.PreVoteResponse;
@@ -89,7 +90,8 @@ final class MemoryBackend {
                         Map.of(),
                         1,
                         Integer.MAX_VALUE,
-                        Set.of()));
+                        Set.of(),
+                        NodeCondition.UNKNOWN));
         return liveness;
     }
 

@@ -1,0 +1,102 @@
+package io.raftlog.broker.cluster.liveness;
+
+import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Detects that this node runs, but cannot do a leader's work as well as the others (a gray failure; Huang et al., HotOS 2017).
+ * Each rule compares this node with its peers, so that leaders stay where they are when all nodes are equally slow.
+ *
+ * <p>{@link #update} is confined to one thread. The other methods are thread-safe.
+ */
+public final class Impairment {
+    /** The interval between two calls of {@link #update}. Calls are counted instead of time, so a pause changes nothing. */
+    public static final Duration INTERVAL = Duration.ofMillis(500);
+
+    /** An impairment begins and ends after this many updates in a row. */
+    static final int STABLE_UPDATES = 6;
+
+    private static final long MIN_SLOW_DISK_MS = 500;
+    private static final int SLOW_DISK_FACTOR = 4;
+    private static final Duration MAX_METADATA_LAG = Duration.ofSeconds(10);
+
+    /**
+     * What this node knows.
+     *
+     * @param peers the condition of each node whose heartbeats arrive
+     * @param metadataLeader 0 if this node knows none
+     * @param metadataLag for how long this node's metadata has been behind that of a peer
+     */
+    public record Observation(
+            long diskLatencyMs, Map<Integer, NodeCondition> peers, int metadataLeader, Duration metadataLag) {}
+
+    private final int nodeId;
+    private volatile Optional<String> reason = Optional.empty();
+    private int contradictions;
+
+    public Impairment(int nodeId) {
+        this.nodeId = nodeId;
+    }
+
+    public void update(Observation now) {
+        Optional<String> found = slowDisk(now).or(() -> brokenLink(now.peers())).or(() -> staleMetadata(now));
+        if (found.isPresent() == reason.isPresent() || ++contradictions == STABLE_UPDATES) {
+            reason = found;
+            contradictions = 0;
+        }
+    }
+
+    private static Optional<String> slowDisk(Observation now) {
+        return now.peers().values().stream()
+                .map(NodeCondition::diskLatencyMs)
+                .sorted()
+                .skip(now.peers().size() / 2)
+                .findFirst()
+                .filter(median -> now.diskLatencyMs() > Math.max(MIN_SLOW_DISK_MS, SLOW_DISK_FACTOR * median))
+                .map(median -> "its disk is slow: a write takes " + now.diskLatencyMs() + " ms, and " + median
+                        + " ms on other nodes");
+    }
+
+    /** Both ends of a broken link are impaired, so the leaderships move to nodes that reach both. */
+    private Optional<String> brokenLink(Map<Integer, NodeCondition> peers) {
+        Map<Integer, Long> listeners = peers.values().stream()
+                .flatMap(peer -> peer.heard().stream())
+                .filter(node -> node != nodeId && !peers.containsKey(node))
+                .collect(Collectors.groupingBy(node -> node, TreeMap::new, Collectors.counting()));
+        return listeners.entrySet().stream()
+                .filter(node -> 2 * node.getValue() >= peers.size())
+                .findFirst()
+                .map(node -> "it gets no heartbeats from node " + node.getKey() + ", although other nodes do");
+    }
+
+    private static Optional<String> staleMetadata(Observation now) {
+        if (now.metadataLeader() == 0 && now.peers().values().stream().anyMatch(NodeCondition::leadsMetadata)) {
+            return Optional.of("the leader of the metadata group does not reach it");
+        }
+        return now.metadataLag().compareTo(MAX_METADATA_LAG) > 0
+                ? Optional.of("its metadata is " + now.metadataLag().toSeconds() + " s behind")
+                : Optional.empty();
+    }
+
+    /** Why this node should not lead; empty if it may. */
+    public Optional<String> reason() {
+        return reason;
+    }
+
+    public List<StatusNotice> notices() {
+        return reason.stream()
+                .map(why -> new StatusNotice(
+                        ErrorCode.NODE_IMPAIRED,
+                        "node " + nodeId + " hands its leaderships over, because " + why,
+                        "check its disk and its network, and stop no other node meanwhile; it leads again when the cause is gone",
+                        Severity.PROBLEM))
+                .toList();
+    }
+}
