@@ -2,11 +2,15 @@ package io.raftlog.log;
 
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.IoThrottle;
+import io.raftlog.record.EmptyBatch;
+import io.raftlog.record.RecordBatch;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +31,15 @@ public final class PinnedLog implements Closeable {
     private final List<Segment> segments;
     private final List<Part> parts;
 
-    private PinnedLog(List<Segment> segments, List<Part> parts) {
+    /** The position in its segment at which the first part begins. */
+    private final int skippedBytes;
+
+    /** The bytes that replace the beginning of the first part; usually none. */
+    private final ByteBuffer firstBytes;
+
+    private PinnedLog(List<Segment> segments, List<Part> parts, int skippedBytes, ByteBuffer firstBytes) {
+        this.skippedBytes = skippedBytes;
+        this.firstBytes = firstBytes;
         this.segments = segments;
         this.parts = parts;
     }
@@ -49,7 +61,7 @@ public final class PinnedLog implements Closeable {
                 parts.add(new Part(String.valueOf(segment.path().getFileName()), sizeBelow(view, segment, endOffset)));
             }
             complete = true;
-            return new PinnedLog(List.copyOf(retained), List.copyOf(parts));
+            return new PinnedLog(List.copyOf(retained), List.copyOf(parts), 0, ByteBuffer.allocate(0));
         } finally {
             if (!complete) {
                 release(retained);
@@ -69,6 +81,36 @@ public final class PinnedLog implements Closeable {
         return size;
     }
 
+    /**
+     * Returns the batches from an offset on, as the files of a log that begins there. The result takes the place of this object,
+     * which must then be neither used nor closed. It cannot be {@linkplain #verify verified}.
+     *
+     * @param offset from the start offset to the pinned end, both inclusive
+     * @return empty if the offset lies inside a batch with records
+     */
+    public Optional<PinnedLog> tailFrom(long offset) throws IOException {
+        int first = (int) segments.stream()
+                        .filter(segment -> segment.baseOffset() <= offset)
+                        .count()
+                - 1;
+        int size = parts.get(first).sizeBytes();
+        BatchCursor cursor = segments.get(first).scanFrom(offset, size);
+        int position = cursor.nextTo(offset) ? cursor.position() : size;
+        ByteBuffer shortened = ByteBuffer.allocate(0);
+        if (position < size && cursor.header().baseOffset() < offset) {
+            if (cursor.header().sizeInBytes() > RecordBatch.HEADER_BYTES) {
+                return Optional.empty();
+            }
+            shortened = EmptyBatch.spanning(
+                    offset, cursor.nextOffset(), cursor.batch().leaderEpoch());
+        }
+        List<Part> tail = new ArrayList<>(parts.subList(first, parts.size()));
+        tail.set(0, new Part(new SegmentFiles(Path.of(""), offset).log().toString(), size - position));
+        release(segments.subList(0, first));
+        return Optional.of(
+                new PinnedLog(segments.subList(first, segments.size()), List.copyOf(tail), position, shortened));
+    }
+
     /** The segments in offset order. The last may be empty. */
     public List<Part> parts() {
         return parts;
@@ -81,7 +123,12 @@ public final class PinnedLog implements Closeable {
             throw new IllegalArgumentException("bytes " + position + " to " + (position + target.remaining())
                     + " are not all below the end of " + segment.path());
         }
-        segment.readBytes(target, position);
+        int start = target.position();
+        int replaced = part == 0 ? (int) Math.min(firstBytes.remaining() - position, target.remaining()) : 0;
+        segment.readBytes(target, part == 0 ? skippedBytes + position : position);
+        if (replaced > 0) {
+            target.put(start, firstBytes, (int) position, replaced);
+        }
     }
 
     /**
@@ -93,7 +140,17 @@ public final class PinnedLog implements Closeable {
      * @throws CorruptLogException if a batch or the transaction index is damaged
      */
     public boolean verify(IoThrottle throttle) throws IOException {
-        for (int i = 0; i < segments.size(); i++) {
+        return verifyFrom(0, throttle);
+    }
+
+    /** Like {@link #verify}, for only the last segment with batches. */
+    public boolean verifyLastSegment(IoThrottle throttle) throws IOException {
+        int last = parts.size() - 1;
+        return verifyFrom(last > 0 && parts.get(last).sizeBytes() == 0 ? last - 1 : last, throttle);
+    }
+
+    private boolean verifyFrom(int first, IoThrottle throttle) throws IOException {
+        for (int i = first; i < segments.size(); i++) {
             if (parts.get(i).sizeBytes() > 0
                     && !segments.get(i).verify(parts.get(i).sizeBytes(), throttle)) {
                 return false;

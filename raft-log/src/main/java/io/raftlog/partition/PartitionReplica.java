@@ -413,10 +413,11 @@ public final class PartitionReplica implements LocalPartition {
      * Offers this replica's current files as a seed for another node. The caller must close the offer.
      *
      * @param atLeastIndex the index of a Raft entry that the seed must include
+     * @param heldOffset the receiver has the committed records below this offset, so the seed may leave them out
      * @throws io.raftlog.partition.seed.SeedUnavailableException if that entry is not applied here yet
      */
-    public SeedOffer offerSeed(long atLeastIndex) throws IOException {
-        return machine.offerSeed(atLeastIndex);
+    public SeedOffer offerSeed(long atLeastIndex, long heldOffset) throws IOException {
+        return machine.offerSeed(atLeastIndex, heldOffset);
     }
 
     @Override
@@ -468,7 +469,7 @@ public final class PartitionReplica implements LocalPartition {
 
     /** The part of the leader's log that this replica lacks. */
     public Backlog backlog() {
-        return new Backlog(0, machine.log().endOffset());
+        return machine.backlog();
     }
 
     @Override

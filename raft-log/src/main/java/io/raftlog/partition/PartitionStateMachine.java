@@ -60,6 +60,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     private volatile @Nullable String damage;
     private volatile long firstReplicatedOffset;
+
+    /** The end of the records that were known to be committed before this replica was opened. */
+    private volatile long recoveredEndOffset;
     /**
      * The offset below which records are due for deletion or compaction, even if a follower has not replicated them.
      */
@@ -188,6 +191,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     @Override
     public void opened(RaftGroupHandle group) {
         this.group = group;
+        if (seed != null) {
+            seed.continues(this);
+        }
     }
 
     @Override
@@ -326,8 +332,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
      * Offers the current files as a seed for another node.
      *
      * @param atLeastIndex the Raft entry that the seed must include
+     * @param heldOffset see {@link ReplicaSeed#offer}
      */
-    SeedOffer offerSeed(long atLeastIndex) throws IOException {
+    SeedOffer offerSeed(long atLeastIndex, long heldOffset) throws IOException {
         OpenFiles current = files;
         EntryPosition reached = current.applied()
                 .position()
@@ -337,17 +344,38 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         // Block purging of the Raft log before copying the state, so that the entries after the seed stay available.
         RaftLogHolds.Hold hold = seedHolds.hold(reached.index());
         PartitionCheckpoint state = current.applied().checkpoint().orElseThrow();
-        return new SeedOffer(
-                state.applied(),
-                state.nextOffset(),
-                CheckpointFile.bytesOf(state, group().clusterLevel()),
-                current.log().pin(state.nextOffset()),
-                hold);
+        return ReplicaSeed.offer(
+                current.log(), state, CheckpointFile.bytesOf(state, group().clusterLevel()), heldOffset, hold);
     }
 
     @Override
     public Optional<EntryPosition> seed(List<Integer> nodeIds, long atLeastIndex) {
         return seed == null ? Optional.empty() : seed.ready(nodeIds, atLeastIndex);
+    }
+
+    @Override
+    public void recovered(Iterator<ByteBuffer> committed) {
+        while (recoveredEndOffset == 0 && committed.hasNext()) {
+            if (PartitionLogCommandCodec.decode(committed.next()) instanceof AppendBatches append) {
+                recoveredEndOffset = append.nextOffset();
+            }
+        }
+    }
+
+    /** The end of the committed records in this replica's log, applied or not; 0 while some are being written. */
+    long committedEndOffset() {
+        OpenFiles current = files;
+        long end = Math.max(recoveredEndOffset, current.applied().nextOffset());
+        return current.writes().hasUnwrittenBelow(end) ? 0 : end;
+    }
+
+    PartitionReplica.Backlog backlog() {
+        return seed == null ? new PartitionReplica.Backlog(0, log().endOffset()) : seed.backlog(log().endOffset());
+    }
+
+    @Override
+    public Optional<String> divergence() {
+        return seed == null ? Optional.empty() : seed.divergence();
     }
 
     @Override

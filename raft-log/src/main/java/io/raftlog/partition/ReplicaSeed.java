@@ -1,27 +1,39 @@
 package io.raftlog.partition;
 
 import io.raftlog.log.LogSettings;
+import io.raftlog.log.LogSplice;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.PinnedLog;
+import io.raftlog.log.RemovedTombstones;
+import io.raftlog.log.StoredBatches;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.seed.RaftLogHolds;
 import io.raftlog.partition.seed.ReplicaSeeding;
 import io.raftlog.partition.seed.ReplicaSpace;
 import io.raftlog.partition.seed.SeedManifest;
+import io.raftlog.partition.seed.SeedOffer;
 import io.raftlog.partition.seed.SeedRejectedException;
+import io.raftlog.partition.seed.SeedSource;
 import io.raftlog.partition.seed.SeedUnavailableException;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Downloads the files of another replica and opens them in place of this replica's.
+ * Downloads the records that this replica lacks from another one, with its checkpoint, and opens them together with the records
+ * that it has.
  *
  * <p>Thread-safe.
  */
@@ -31,17 +43,128 @@ final class ReplicaSeed implements Closeable {
     private final LogSettings settings;
     private final ReplicaSeeding seeding;
     private final ReplicaSpace space;
+    private final SeedSource source;
+    private volatile @Nullable PartitionStateMachine replica;
+    private volatile @Nullable String divergence;
+
+    /** The end offset of the last seed that was offered. */
+    private volatile long endOffset;
 
     ReplicaSeed(PartitionId id, Path directory, LogSettings settings, PartitionReplica.Seeds seeds) {
         this.directory = directory;
         this.settings = settings;
         this.space = seeds.space();
-        this.seeding = new ReplicaSeeding(
-                id.asUuid(), directory, seeds.source(), seeds.space(), seeds.executor(), this::check);
+        this.source = seeds.source();
+        this.seeding =
+                new ReplicaSeeding(id.asUuid(), directory, this::open, seeds.space(), seeds.executor(), this::check);
     }
 
     ReplicaSpace space() {
         return space;
+    }
+
+    /** Sets the replica whose records a seed continues. Without one, a seed has all records. */
+    void continues(PartitionStateMachine machine) {
+        replica = machine;
+    }
+
+    /** Why the replica's committed records are not those of the source; empty unless a seed has shown that. */
+    Optional<String> divergence() {
+        return Optional.ofNullable(divergence);
+    }
+
+    PartitionReplica.Backlog backlog(long logEndOffset) {
+        return new PartitionReplica.Backlog(
+                endOffset > logEndOffset ? seeding.remainingBytes() : 0, Math.max(endOffset, logEndOffset));
+    }
+
+    /**
+     * Offers a log to a replica that has the committed records below {@code heldOffset}. The seed has only the later records,
+     * unless they could not continue that replica's log.
+     */
+    static SeedOffer offer(
+            PartitionLog log, PartitionCheckpoint state, byte[] checkpoint, long heldOffset, RaftLogHolds.Hold hold)
+            throws IOException {
+        PinnedLog all = log.pin(state.nextOffset());
+        try {
+            // The file is read after the pin, because compaction writes it before it replaces segments.
+            long removedEnd = RemovedTombstones.endOffset(log);
+            boolean overlaps = heldOffset > Math.max(state.logStartOffset(), log.startOffset())
+                    && heldOffset <= state.nextOffset();
+            long fingerprint = overlaps ? fingerprint(log, heldOffset) : 0;
+            Optional<PinnedLog> tail =
+                    overlaps && heldOffset >= removedEnd ? all.tailFrom(heldOffset) : Optional.empty();
+            var origin = new SeedManifest.Origin(
+                    state.logStartOffset(), tail.isPresent() ? heldOffset : 0, removedEnd, fingerprint);
+            return new SeedOffer(state.applied(), state.nextOffset(), checkpoint, tail.orElse(all), hold, origin);
+        } catch (IOException | RuntimeException e) {
+            all.close();
+            throw e;
+        }
+    }
+
+    /** Identifies the batch with the record before {@code endOffset}, by what compaction preserves; 0 if it is empty. */
+    private static long fingerprint(PartitionLog log, long endOffset) throws IOException {
+        try (StoredBatches found = log.find(endOffset - 1, log.endOffset(), 1)) {
+            RecordBatch batch = RecordBatches.in(found.read()).iterator().next();
+            return batch.count() == 0
+                    ? 0
+                    : 1
+                            + Integer.toUnsignedLong(Objects.hash(
+                                    batch.baseOffset(), batch.nextOffset(), batch.leaderEpoch(), batch.producerId()));
+        }
+    }
+
+    private SeedSource.Session open(int nodeId, UUID groupId, long atLeastIndex) throws IOException {
+        PartitionStateMachine own = replica;
+        if (own == null) {
+            return source.open(nodeId, groupId, atLeastIndex);
+        }
+        long heldOffset = own.damage().isPresent() ? 0 : own.committedEndOffset();
+        SeedSource.Session session = source.open(nodeId, groupId, atLeastIndex, heldOffset);
+        try {
+            requireSameHistory(session.manifest(), own.log(), heldOffset);
+            makeRoom(session.manifest(), own);
+            endOffset = session.manifest().endOffset();
+            return session;
+        } catch (IOException | RuntimeException e) {
+            if (e instanceof CorruptLogException) {
+                own.damaged(String.valueOf(e.getMessage()));
+            }
+            session.close();
+            throw e;
+        }
+    }
+
+    private void requireSameHistory(SeedManifest manifest, PartitionLog log, long heldOffset) throws IOException {
+        SeedManifest.Origin origin = manifest.origin();
+        if (origin.tailOffset() != 0 && origin.tailOffset() != heldOffset) {
+            throw new SeedRejectedException(
+                    "the seed begins at offset " + origin.tailOffset() + " instead of " + heldOffset);
+        }
+        if (origin.tailOffset() != 0) {
+            // The installation reads this segment, and could not be undone.
+            try (PinnedLog held = log.pin(heldOffset)) {
+                held.verifyLastSegment(bytes -> true);
+            }
+        }
+        long own = origin.fingerprint() == 0 ? 0 : fingerprint(log, heldOffset);
+        if (manifest.endOffset() < heldOffset || (own != 0 && own != origin.fingerprint())) {
+            String reason = "the other replicas lack its committed record at offset " + (heldOffset - 1);
+            divergence = reason;
+            throw new SeedRejectedException(reason);
+        }
+    }
+
+    /** Deletes the records that have expired meanwhile. Requests a rebuild if only the replaced files are in the way. */
+    private void makeRoom(SeedManifest manifest, PartitionStateMachine own) throws IOException {
+        own.log().deleteBefore(Math.min(manifest.origin().logStartOffset(), own.firstReplicatedOffset()));
+        long free = Math.max(0, space.bytes());
+        if (manifest.origin().tailOffset() == 0
+                && manifest.totalBytes() > free
+                && manifest.totalBytes() < free + own.log().sizeBytes()) {
+            own.damaged("its files are obsolete, and the disk has no room for the new ones beside them");
+        }
     }
 
     /** See {@link ReplicaSeeding#ready}. */
@@ -88,7 +211,11 @@ final class ReplicaSeed implements Closeable {
                             + ", unlike the manifest, " + manifest.position() + " and " + manifest.endOffset());
         }
         try (PartitionLog log = PartitionLog.open(received, settings, disk, checkpoint.extent())) {
-            if (log.endOffset() != checkpoint.nextOffset() || log.startOffset() > checkpoint.logStartOffset()) {
+            long tailOffset = manifest.origin().tailOffset();
+            if (log.endOffset() != checkpoint.nextOffset()
+                    || (tailOffset == 0
+                            ? log.startOffset() > checkpoint.logStartOffset()
+                            : log.startOffset() != tailOffset)) {
                 throw new CorruptLogException(
                         received,
                         0,
@@ -99,6 +226,10 @@ final class ReplicaSeed implements Closeable {
                 if (!all.verify(bytes -> wanted.getAsBoolean())) {
                     throw new SeedUnavailableException("the seed in " + received + " is no longer needed");
                 }
+            }
+            RemovedTombstones.raise(log, manifest.origin().removedTombstonesEnd());
+            if (tailOffset != 0) {
+                LogSplice.markTail(disk, received, tailOffset);
             }
         }
     }

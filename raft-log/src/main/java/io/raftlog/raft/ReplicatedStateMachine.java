@@ -35,6 +35,13 @@ public interface ReplicatedStateMachine {
         return Optional.empty();
     }
 
+    /**
+     * Called once after {@link #opened}, with the commands that are known to be committed, and will be applied again.
+     *
+     * @param committed the commands after {@link #restored}, newest first; valid only during this call
+     */
+    default void recovered(Iterator<ByteBuffer> committed) {}
+
     /** Throws if {@link #apply} could fail for this command. The leader calls this before it appends the command. */
     default void validate(ByteBuffer command) {}
 
@@ -119,6 +126,11 @@ public interface ReplicatedStateMachine {
      * @param atLeastIndex an entry that the state must include
      */
     default Optional<EntryPosition> seed(List<Integer> nodeIds, long atLeastIndex) {
+        return Optional.empty();
+    }
+
+    /** Why no {@link #seed} may replace this state: it has committed data that the other members lack. */
+    default Optional<String> divergence() {
         return Optional.empty();
     }
 

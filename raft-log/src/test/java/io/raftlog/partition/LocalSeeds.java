@@ -10,11 +10,13 @@ import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 
 /** A seed source that reads from replicas in this JVM. Tests can pause, fail and observe the transfers. */
 final class LocalSeeds implements SeedSource {
     private final IntFunction<PartitionReplica> replicas;
+    final AtomicLong offeredBytes = new AtomicLong();
     private final List<Integer> sources = new CopyOnWriteArrayList<>();
     /**
      * The number of chunks that may still be transferred before the next one blocks or fails. Guarded by {@code this},
@@ -76,13 +78,19 @@ final class LocalSeeds implements SeedSource {
 
     @Override
     public Session open(int nodeId, UUID groupId, long atLeastIndex) throws IOException {
+        return open(nodeId, groupId, atLeastIndex, 0);
+    }
+
+    @Override
+    public Session open(int nodeId, UUID groupId, long atLeastIndex, long heldOffset) throws IOException {
         SeedOffer offer;
         try {
-            offer = replicas.apply(nodeId).offerSeed(atLeastIndex);
+            offer = replicas.apply(nodeId).offerSeed(atLeastIndex, heldOffset);
         } catch (IllegalStateException stopped) {
             throw new SeedUnavailableException("node " + nodeId + " is down");
         }
         sources.add(nodeId);
+        offeredBytes.addAndGet(offer.manifest().totalBytes());
         SeedReader reader = new SeedReader(offer);
         return new Session() {
             @Override

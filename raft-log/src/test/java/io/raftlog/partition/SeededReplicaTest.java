@@ -67,6 +67,19 @@ class SeededReplicaTest {
     }
 
     @Test
+    void aReturningReplicaFetchesOnlyWhatItMissed() throws Exception {
+        appendLarge(10);
+        int lagging = stopFollowerAndPurge();
+        long missed = logBytes(cluster.awaitLeader()).length - logBytes(lagging).length;
+
+        cluster.start(lagging);
+
+        cluster.awaitAllAt(appended);
+        assertThat(cluster.seeds.offeredBytes).hasValueBetween(missed, missed + 1_000);
+        assertAllEqualOnDisk();
+    }
+
+    @Test
     void aWipedReplicaIsSeededWithEverySequence() throws Exception {
         cluster.append(Batches.of(7, 0, "a", "b"));
         appended += 2;
@@ -176,6 +189,7 @@ class SeededReplicaTest {
     @Test
     void aReplicaIsNotSeededWithDamagedData() throws Exception {
         int lagging = stopFollowerAndPurge();
+        wipe(lagging);
         appendLarge(9);
         int leader = cluster.awaitLeader();
         Path oldest = logFiles(leader).get(0);

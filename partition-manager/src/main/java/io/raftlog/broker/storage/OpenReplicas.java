@@ -133,10 +133,15 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
 
     @Override
     public SeedOffer offer(UUID groupId, long atLeastIndex) throws IOException {
+        return offer(groupId, atLeastIndex, 0);
+    }
+
+    @Override
+    public SeedOffer offer(UUID groupId, long atLeastIndex, long heldOffset) throws IOException {
         PartitionReplica served = serving.get(PartitionId.fromUuid(groupId));
         if (served == null) {
             throw new SeedUnavailableException("this node has no replica of partition " + groupId);
         }
-        return served.offerSeed(atLeastIndex);
+        return served.offerSeed(atLeastIndex, heldOffset);
     }
 }

@@ -35,6 +35,11 @@ public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<See
 
     @Override
     public Session open(int nodeId, UUID groupId, long atLeastIndex) throws IOException {
+        return open(nodeId, groupId, atLeastIndex, 0);
+    }
+
+    @Override
+    public Session open(int nodeId, UUID groupId, long atLeastIndex, long heldOffset) throws IOException {
         if (!port.isDone()) {
             throw new SeedUnavailableException("this node is still starting");
         }
@@ -44,7 +49,8 @@ public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<See
             stream.send(SeedRequest.newBuilder()
                     .setOpen(SeedRequest.Open.newBuilder()
                             .setGroupId(ByteStrings.of(groupId))
-                            .setAtLeastIndex(atLeastIndex))
+                            .setAtLeastIndex(atLeastIndex)
+                            .setHeldOffset(heldOffset))
                     .build());
             return new StreamSession(stream, decode(stream.receive().getManifest()));
         } catch (IOException | RuntimeException e) {
@@ -60,7 +66,12 @@ public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<See
                     manifest.getEndOffset(),
                     manifest.getFilesList().stream()
                             .map(file -> new SeedFile(file.getName(), file.getSizeBytes()))
-                            .toList());
+                            .toList(),
+                    new SeedManifest.Origin(
+                            manifest.getLogStartOffset(),
+                            manifest.getTailOffset(),
+                            manifest.getRemovedTombstonesEnd(),
+                            manifest.getFingerprint()));
         } catch (IllegalArgumentException e) {
             throw new SeedRejectedException("invalid manifest: " + e.getMessage(), e);
         }

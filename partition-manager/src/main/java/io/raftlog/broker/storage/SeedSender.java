@@ -69,7 +69,8 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
 
     private SeedContent offer(SeedRequest.Open request) throws IOException {
         try {
-            return fromDisk(() -> offers.offer(ByteStrings.uuid(request.getGroupId()), request.getAtLeastIndex()));
+            return fromDisk(() -> offers.offer(
+                    ByteStrings.uuid(request.getGroupId()), request.getAtLeastIndex(), request.getHeldOffset()));
         } catch (IllegalArgumentException e) {
             throw new SeedRejectedException("invalid group id: " + e.getMessage(), e);
         }
@@ -123,7 +124,11 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
         var message = SeedResponse.Manifest.newBuilder()
                 .setTerm(manifest.position().term())
                 .setIndex(manifest.position().index())
-                .setEndOffset(manifest.endOffset());
+                .setEndOffset(manifest.endOffset())
+                .setLogStartOffset(manifest.origin().logStartOffset())
+                .setTailOffset(manifest.origin().tailOffset())
+                .setRemovedTombstonesEnd(manifest.origin().removedTombstonesEnd())
+                .setFingerprint(manifest.origin().fingerprint());
         manifest.files()
                 .forEach(file -> message.addFilesBuilder().setName(file.name()).setSizeBytes(file.sizeBytes()));
         return SeedResponse.newBuilder().setManifest(message).build();

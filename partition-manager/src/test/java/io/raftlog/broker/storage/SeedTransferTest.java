@@ -109,7 +109,8 @@ class SeedTransferTest {
                 log.endOffset(),
                 CHECKPOINT,
                 log.pin(log.endOffset()),
-                new RaftLogHolds(System::nanoTime).hold(POSITION.index()));
+                new RaftLogHolds(System::nanoTime).hold(POSITION.index()),
+                SeedManifest.Origin.NONE);
     }
 
     @Test

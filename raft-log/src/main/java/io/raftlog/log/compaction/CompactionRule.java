@@ -36,8 +36,7 @@ record CompactionRule(KeyOffsets keys, AbortedWindow aborted, long keysEnd, long
     }
 
     private RecordBatchFilter.Filtered applyTo(RecordBatch batch) {
-        OptionalLong horizon = batch.deleteHorizonMs();
-        boolean dropsTombstones = horizon.isPresent() && horizon.getAsLong() <= nowMs;
+        boolean dropsTombstones = dropsTombstonesOf(batch);
         boolean dropsAll = batch.isControl() ? dropsTombstones : aborted.contains(batch);
         return RecordBatchFilter.filter(
                 batch,
@@ -45,6 +44,11 @@ record CompactionRule(KeyOffsets keys, AbortedWindow aborted, long keysEnd, long
                         !dropsAll && (batch.isControl() || keeps(offset, key, hasValue || !dropsTombstones)),
                 deleteHorizonMs,
                 RecordBatch.MAX_UNCOMPRESSED_BYTES);
+    }
+
+    boolean dropsTombstonesOf(RecordBatch batch) {
+        OptionalLong horizon = batch.deleteHorizonMs();
+        return horizon.isPresent() && horizon.getAsLong() <= nowMs;
     }
 
     private boolean keeps(long offset, @Nullable ByteBuffer key, boolean newestStays) {

@@ -5,6 +5,7 @@ import io.raftlog.log.BatchReader;
 import io.raftlog.log.CleaningStoppedException;
 import io.raftlog.log.CompactionProgress;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.RemovedTombstones;
 import io.raftlog.log.SealedSegment;
 import io.raftlog.log.Segment;
 import io.raftlog.log.SegmentFiles;
@@ -37,6 +38,7 @@ final class SegmentCleaning {
 
     private long earliestDeleteHorizonMs = CompactionProgress.NO_TOMBSTONE;
     private long removedRecords;
+    private long removedTombstonesEnd;
     private long bytesAfter;
 
     SegmentCleaning(PartitionLog log, CompactionRule rule, BatchReader batches, WriteThrottle throttle) {
@@ -79,6 +81,8 @@ final class SegmentCleaning {
                 });
             }
             Segment complete = cleaned.complete(lastModifiedMs);
+            RemovedTombstones.raise(log, removedTombstonesEnd);
+            removedTombstonesEnd = 0;
             try {
                 replaced =
                         log.replace(group.stream().map(SealedSegment::segment).toList(), complete);
@@ -133,6 +137,9 @@ final class SegmentCleaning {
     private int copy(RecordBatch batch, CleanedFile target) throws IOException {
         Filtered filtered = filter(batch, inTransaction);
         removedRecords += batch.count() - filtered.kept();
+        if (filtered.kept() < batch.count() && rule.dropsTombstonesOf(batch)) {
+            removedTombstonesEnd = batch.nextOffset();
+        }
         trackDeleteHorizon(filtered);
         if (filtered.kept() == 0) {
             target.skipTo(batch.nextOffset(), batch.leaderEpoch());

@@ -157,6 +157,11 @@ public final class ReplicaSeeding implements Closeable {
         notifyAll();
     }
 
+    /** The bytes of the seed that are not downloaded yet. */
+    public long remainingBytes() {
+        return download.remainingBytes();
+    }
+
     /** Directory into which the seed is received. */
     public Path incoming() {
         return installation.incoming();

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 
@@ -29,6 +30,7 @@ final class SeedDownload {
     private final Path directory;
     private final ReplicaSpace space;
     private final SeedCheck check;
+    private final AtomicLong remainingBytes = new AtomicLong();
 
     SeedDownload(Disk disk, Path directory, ReplicaSpace space, SeedCheck check) {
         this.disk = disk;
@@ -52,6 +54,7 @@ final class SeedDownload {
         disk.createDirectories(directory);
         SeedMarker.remove(disk, directory);
         SeedPlan plan = SeedPlan.of(manifest, held());
+        remainingBytes.set(plan.bytesToFetch());
         requireSpace(plan);
         for (String name : plan.discarded()) {
             disk.delete(directory.resolve(name));
@@ -63,6 +66,11 @@ final class SeedDownload {
         checkOrDiscard(manifest, wanted);
         SeedMarker.write(disk, directory, manifest.position());
         return manifest.position();
+    }
+
+    /** The bytes that the last attempt has not received yet. Thread-safe. */
+    long remainingBytes() {
+        return Math.max(0, remainingBytes.get());
     }
 
     private void checkOrDiscard(SeedManifest manifest, BooleanSupplier wanted) throws IOException {
@@ -122,6 +130,7 @@ final class SeedDownload {
                     file.truncate(0);
                 }
                 file.write(List.of(chunk.bytes()), chunk.position());
+                remainingBytes.addAndGet(-chunk.bytes().remaining());
                 unforced += chunk.bytes().remaining();
                 if (unforced >= FORCE_INTERVAL_BYTES) {
                     force(file, path);

@@ -1,5 +1,6 @@
 package io.raftlog.partition.seed;
 
+import io.raftlog.log.LogSplice;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.EntryPosition;
 import java.io.IOException;
@@ -19,7 +20,8 @@ import java.util.Optional;
  *   UUID                                        done
  * </pre>
  *
- * Each step is durable before the next.
+ * Each step is durable before the next. A seed that has only the tail of the log gets the replica's earlier segments
+ * between the second and the third row.
  *
  * <p>Used by one thread at a time.
  */
@@ -91,6 +93,7 @@ public final class SeedInstallation {
     }
 
     private void moveIntoPlace() throws IOException {
+        LogSplice.join(disk, replaced(), incoming());
         disk.rename(incoming(), replica);
         disk.syncDirectory(parent());
         discard(replaced());

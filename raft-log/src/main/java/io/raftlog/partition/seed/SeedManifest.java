@@ -12,7 +12,19 @@ import java.util.List;
  * @param endOffset the end offset of the batches; 0 for a seed without segments
  * @param files the checkpoint first, then the segments in the order of their offsets
  */
-public record SeedManifest(EntryPosition position, long endOffset, List<SeedFile> files) {
+public record SeedManifest(EntryPosition position, long endOffset, List<SeedFile> files, Origin origin) {
+
+    /**
+     * Relates a partition's seed to the records that its receiver already has.
+     *
+     * @param tailOffset the offset at which the segments continue the receiver's log; 0 if they replace it
+     * @param removedTombstonesEnd see {@link io.raftlog.log.RemovedTombstones}
+     * @param fingerprint identifies the source's batch with the receiver's last record; 0 if it has none any more
+     */
+    public record Origin(long logStartOffset, long tailOffset, long removedTombstonesEnd, long fingerprint) {
+        public static final Origin NONE = new Origin(0, 0, 0, 0);
+    }
+
     /** The limit on the files of one seed. It suffices for a partition of 12 TiB with the default segment size. */
     private static final int MAX_FILES = 100_000;
 
@@ -35,6 +47,10 @@ public record SeedManifest(EntryPosition position, long endOffset, List<SeedFile
                 throw new IllegalArgumentException(files.get(i) + " is listed after " + files.get(i - 1));
             }
         }
+    }
+
+    public SeedManifest(EntryPosition position, long endOffset, List<SeedFile> files) {
+        this(position, endOffset, files, Origin.NONE);
     }
 
     public long totalBytes() {

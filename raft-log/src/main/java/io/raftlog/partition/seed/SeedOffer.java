@@ -24,11 +24,17 @@ public final class SeedOffer implements SeedContent {
      * @param log the segments up to the checkpoint's offset; closed when the offer is closed
      * @param hold keeps the Raft entries after {@code position} from being purged; closed when the offer is closed
      */
-    public SeedOffer(EntryPosition position, long endOffset, byte[] checkpoint, PinnedLog log, RaftLogHolds.Hold hold) {
+    public SeedOffer(
+            EntryPosition position,
+            long endOffset,
+            byte[] checkpoint,
+            PinnedLog log,
+            RaftLogHolds.Hold hold,
+            SeedManifest.Origin origin) {
         List<SeedFile> files = new ArrayList<>();
         files.add(new SeedFile(SeedFile.CHECKPOINT, checkpoint.length));
         log.parts().forEach(part -> files.add(new SeedFile(part.name(), part.sizeBytes())));
-        this.manifest = new SeedManifest(position, endOffset, files);
+        this.manifest = new SeedManifest(position, endOffset, files, origin);
         this.checkpoint = checkpoint.clone();
         this.log = log;
         this.hold = hold;

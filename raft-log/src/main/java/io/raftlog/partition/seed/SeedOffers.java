@@ -17,4 +17,9 @@ public interface SeedOffers {
      * @throws SeedUnavailableException if there is no such replica, or it has no such checkpoint
      */
     SeedContent offer(UUID groupId, long atLeastIndex) throws IOException;
+
+    /** Like {@link #offer(UUID, long)}, but the seed may leave out the records below {@code heldOffset}. */
+    default SeedContent offer(UUID groupId, long atLeastIndex, long heldOffset) throws IOException {
+        return offer(groupId, atLeastIndex);
+    }
 }

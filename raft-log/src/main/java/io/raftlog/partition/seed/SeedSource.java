@@ -18,6 +18,11 @@ public interface SeedSource {
      */
     Session open(int nodeId, UUID groupId, long atLeastIndex) throws IOException;
 
+    /** Like {@link #open(int, UUID, long)}, but the seed may leave out the records below {@code heldOffset}. */
+    default Session open(int nodeId, UUID groupId, long atLeastIndex, long heldOffset) throws IOException {
+        return open(nodeId, groupId, atLeastIndex);
+    }
+
     /**
      * A download session. The source keeps the files available until the session is closed. Not thread-safe, except
      * that another thread may close the session to abort a blocked call.

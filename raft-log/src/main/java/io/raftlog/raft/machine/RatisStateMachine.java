@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntSupplier;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -137,6 +138,14 @@ public class RatisStateMachine extends BaseStateMachine
         ReplicaLog entries = logs.open(this, storage);
         entries.onFlush(sequence -> mark.flushed(entries.id(), sequence));
         log = entries;
+        machine.recovered(LongStream.iterate(
+                        mark.committed().index(),
+                        index -> index > started.last().getIndex(),
+                        index -> index - 1)
+                .mapToObj(entries::get)
+                .filter(entry -> entry != null && entry.hasStateMachineLogEntry())
+                .map(entry -> Bytes.buffer(entry.getStateMachineLogEntry().getLogData()))
+                .iterator());
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
 
@@ -513,6 +522,7 @@ public class RatisStateMachine extends BaseStateMachine
      * @return the last entry in the seed; empty until the download is complete
      */
     private Optional<TermIndex> requestSeed(TermIndex firstInLog) {
+        machine.divergence().ifPresent(this::diverged);
         RaftPeerId leader = group().info().getLeaderId();
         if (leader == null
                 || activity.diverged().containsKey(group().id())

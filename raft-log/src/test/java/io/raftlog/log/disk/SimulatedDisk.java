@@ -256,7 +256,7 @@ public final class SimulatedDisk implements Disk {
         if (change instanceof Unlink unlink) {
             return directory.equals(unlink.name().getParent());
         }
-        // Checking the target suffices, because the log never renames a file to another directory.
+        // A rename is atomic, so the sync of its target directory makes all of it durable.
         return change instanceof Rename rename && directory.equals(rename.to().getParent());
     }
 
