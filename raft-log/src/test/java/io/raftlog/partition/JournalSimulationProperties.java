@@ -9,11 +9,16 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.raft.Checkpoint;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.GroupQuarantinedException;
+import io.raftlog.raft.gate.DurableMark;
+import io.raftlog.raft.gate.Marks;
 import io.raftlog.raft.journal.EntryData;
 import io.raftlog.raft.journal.Journal;
 import io.raftlog.raft.journal.JournalRecovery;
 import io.raftlog.raft.journal.ReplicaLog;
 import io.raftlog.raft.journal.SavedLog;
+import io.raftlog.raft.journal.Vote;
+import io.raftlog.raft.journal.VoteFile;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -21,6 +26,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,12 +73,15 @@ class JournalSimulationProperties {
     }
 
     @Property(tries = 150, shrinking = ShrinkingMode.OFF)
-    void aFlippedBitNeverCostsAFlushedEntryUnnoticed(@ForAll long seed) throws IOException {
+    void afterAnyDamageAReplicaThatOpensHasEveryFlushedEntry(@ForAll long seed) throws IOException {
         var node = new Node(new Random(seed));
         node.run();
         node.disk.crashOrKill(node.random);
 
-        node.groups.forEach(Group::flipBitInLastSegment);
+        // The marks keep their unforced writes, as after a kill. A mark that is as old as the other files proves
+        // nothing.
+        node.damage(node.marks, Map.of());
+        node.damage(node.disk, node.older);
 
         JournalRecovery recovery = node.readJournals();
         for (Group group : node.groups) {
@@ -83,6 +92,13 @@ class JournalSimulationProperties {
     private static final class Node {
         final Random random;
         final SimulatedDisk disk = new SimulatedDisk();
+
+        /** The disk of the durable marks. Their writes fill single sectors, and so are never torn. */
+        final SimulatedDisk marks = new SimulatedDisk();
+
+        /** The files as they were at an earlier step. */
+        Map<Path, byte[]> older = Map.of();
+
         final List<Group> groups = new ArrayList<>();
         final ArrayDeque<Runnable> writer = new ArrayDeque<>();
         final List<Runnable> pool = new ArrayList<>();
@@ -101,6 +117,9 @@ class JournalSimulationProperties {
         void run() throws IOException {
             start();
             for (int i = 0; i < STEPS; i++) {
+                if (random.nextInt(100) == 0) {
+                    older = disk.files();
+                }
                 try {
                     step(groups.get(random.nextInt(GROUPS)));
                 } catch (IOException | RuntimeException e) {
@@ -110,6 +129,30 @@ class JournalSimulationProperties {
                     requirePowerCut(halt.get());
                     restart();
                 }
+            }
+        }
+
+        /** Flips a bit in, shortens, zeroes, deletes or rolls back a random set of files. */
+        void damage(SimulatedDisk target, Map<Path, byte[]> earlier) throws IOException {
+            int oneIn = 2 << random.nextInt(4);
+            for (Map.Entry<Path, byte[]> file : target.files().entrySet()) {
+                byte[] bytes = file.getValue();
+                if (bytes.length == 0 || random.nextInt(oneIn) != 0) {
+                    continue;
+                }
+                int at = random.nextInt(bytes.length);
+                switch (random.nextInt(6)) {
+                    case 0 -> bytes[at] ^= (byte) (1 << random.nextInt(Byte.SIZE));
+                    case 1 -> bytes = Arrays.copyOf(bytes, at);
+                    case 2 -> bytes = new byte[0];
+                    case 3 -> Arrays.fill(bytes, at, Math.min(bytes.length, at + 512), (byte) 0);
+                    case 4 -> bytes = earlier.getOrDefault(file.getKey(), bytes);
+                    default -> {
+                        target.delete(file.getKey());
+                        continue;
+                    }
+                }
+                target.place(file.getKey(), bytes);
             }
         }
 
@@ -147,6 +190,9 @@ class JournalSimulationProperties {
         void restart() {
             while (true) {
                 disk.crashOrKill(random);
+                if (random.nextBoolean()) {
+                    marks.crash();
+                }
                 if (random.nextInt(4) == 0) {
                     disk.crashAfter(random.nextInt(60));
                 }
@@ -162,7 +208,12 @@ class JournalSimulationProperties {
         JournalRecovery readJournals() throws IOException {
             var sequences = new HashMap<Long, Long>();
             for (Group group : groups) {
-                sequences.put(group.saved().id(), group.saved().sequence());
+                try {
+                    SavedLog.read(disk, group.directory)
+                            .ifPresent(saved -> sequences.put(saved.id(), saved.sequence()));
+                } catch (CorruptLogException damaged) {
+                    // The gate reports it.
+                }
             }
             var recovery = new JournalRecovery(disk, JOURNALS);
             recovery.read(sequences);
@@ -202,20 +253,22 @@ class JournalSimulationProperties {
         private long term = 1;
         /** The number of entries whose append has completed. */
         private int flushed;
-        /** The journal record that an up-to-date durable mark has. */
-        private long flushedSequence;
 
         private int committed;
         private int applied;
         private int checkpointed;
         private @Nullable PartitionStateMachine machine;
         private @Nullable ReplicaLog log;
+        private @Nullable DurableMark mark;
 
         Group(Node node, int number) throws IOException {
             this.node = node;
             this.id = new PartitionId(PartitionId.toTopicId(new UUID(3, 3L << 32)), number);
             this.directory = Path.of("/raft-" + number);
             node.disk.createDirectories(directory);
+            node.marks.createDirectories(partitionDirectory());
+            Marks.open(node.marks, partitionDirectory());
+            VoteFile.open(node.disk, directory).save(new Vote(Integer.MAX_VALUE, ""));
             // An id just below a multiple of the writeback step has the segment forced soon after each start.
             new SavedLog(-1 - 200L * number, 0, 0, List.of(), Optional.empty()).write(node.disk, directory);
         }
@@ -228,52 +281,34 @@ class JournalSimulationProperties {
             return Objects.requireNonNull(log);
         }
 
-        SavedLog saved() throws IOException {
-            return SavedLog.read(node.disk, directory).orElseThrow();
+        private DurableMark mark() {
+            return Objects.requireNonNull(mark);
         }
 
         private Path partitionDirectory() {
             return Path.of("/partition-" + id.partition());
         }
 
-        void flipBitInLastSegment() {
-            node.disk.files().entrySet().stream()
-                    .filter(file -> file.getKey().startsWith(partitionDirectory()))
-                    .filter(file -> file.getKey().toString().endsWith(".log") && file.getValue().length > 0)
-                    .max(Map.Entry.comparingByKey())
-                    .ifPresent(file -> {
-                        byte[] bytes = file.getValue();
-                        bytes[node.random.nextInt(bytes.length)] ^= (byte) (1 << node.random.nextInt(Byte.SIZE));
-                        node.disk.place(file.getKey(), bytes);
-                    });
-        }
-
         void requireFlushedEntriesOrDamage(JournalRecovery recovery) throws IOException {
             try {
-                JournalRecovery.Recovered recovered = replay(recovery);
-                if (!showsDamage(recovered)) {
-                    requireFlushedEntries(historyOf(recovered.log()));
+                SavedLog found = replay(recovery);
+                // A replica without any trace is quarantined because the metadata says that it has held entries.
+                if (node.disk.exists(directory.resolve(VoteFile.FILE))) {
+                    requireFlushedEntries(historyOf(found));
                 }
-            } catch (CorruptLogException noticed) {
-                // The partition log itself has found the damage, which also keeps the replica closed.
+            } catch (CorruptLogException | GroupQuarantinedException noticed) {
+                // The replica stays closed.
             }
         }
 
-        /** The condition on which the start gate quarantines the replica. */
-        private boolean showsDamage(JournalRecovery.Recovered recovered) throws IOException {
-            return recovered.intact() < Math.max(flushedSequence, saved().sequence());
-        }
-
-        private JournalRecovery.Recovered replay(JournalRecovery recovery) throws IOException {
+        private SavedLog replay(JournalRecovery recovery) throws IOException {
             machine = (PartitionStateMachine)
                     PartitionReplica.open(id, partitionDirectory(), SETTINGS, Runnable::run, node.disk)
                             .machine();
             machine().opened(new HeldRaftGroup());
             checkpointed = machine().restored().map(at -> (int) at.index() + 1).orElse(0);
             applied = checkpointed;
-            // The durable mark may lag.
-            long mark = node.random.nextInt(committed + 1) - 1L;
-            return recovery.recover(saved(), machine().files().orElseThrow(), checkpointed - 1L, mark);
+            return Marks.admit(node.disk, node.marks, directory, recovery, machine());
         }
 
         private void requireFlushedEntries(List<Entry> history) {
@@ -284,14 +319,11 @@ class JournalSimulationProperties {
         }
 
         void recover(JournalRecovery recovery) throws IOException {
-            JournalRecovery.Recovered recovered = replay(recovery);
-            SavedLog found = recovered.log();
+            SavedLog found = replay(recovery);
             assertThat(found.startIndex()).as("start of the log").isLessThanOrEqualTo(checkpointed);
             List<Entry> history = historyOf(found);
             requireFlushedEntries(history);
-            assertThat(showsDamage(recovered))
-                    .as("a crash alone looks like damage: %s", recovered.damage())
-                    .isFalse();
+
             requireData(history.subList((int) found.startIndex(), history.size()));
             found.write(node.disk, directory);
             entries.clear();
@@ -302,7 +334,10 @@ class JournalSimulationProperties {
         /** Returns the history that ends with the log's last entry, and requires the log to be a suffix of it. */
         private List<Entry> historyOf(SavedLog found) {
             var history = new ArrayList<Entry>();
-            for (Entry at = sent.get(found.last()); at != null; at = at.previous()) {
+            for (Entry at = sent.get(
+                            found.entries().isEmpty() ? machine().restored().orElse(EntryPosition.NONE) : found.last());
+                    at != null;
+                    at = at.previous()) {
                 history.add(0, at);
             }
             assertThat(history.stream().skip(found.startIndex()).map(Entry::proto))
@@ -322,7 +357,8 @@ class JournalSimulationProperties {
 
         void open(Journal journal) throws IOException {
             log = ReplicaLog.open(node.disk, directory, journal, this);
-            log().onFlush(sequence -> flushedSequence = Math.max(flushedSequence, sequence));
+            mark = Marks.open(node.marks, partitionDirectory());
+            log().onFlush(sequence -> mark().flushed(log().id(), sequence));
             // Entries that were lost may be sent again only by another leader.
             beginTerm();
         }
@@ -399,6 +435,7 @@ class JournalSimulationProperties {
             committed += node.random.nextInt(flushed - committed + 1);
             for (; applied < committed; applied++) {
                 Entry entry = entries.get(applied);
+                mark().advance(entry.position());
                 if (entry.data().isEmpty()) {
                     machine().passed(entry.position());
                 } else {
@@ -416,6 +453,7 @@ class JournalSimulationProperties {
         }
 
         void purge() throws IOException {
+            Marks.force(mark());
             // The last committed entry stays, so that the log is never empty.
             log().purge(node.random.nextInt(checkpointed + 1) - 2L);
         }

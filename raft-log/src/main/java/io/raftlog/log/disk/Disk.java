@@ -33,6 +33,8 @@ public interface Disk {
     /** Creates the directory and its missing parents, durably. Does nothing if it exists. */
     void createDirectories(Path directory) throws IOException;
 
+    boolean isDirectory(Path path);
+
     /** Names of the files in a directory, in no particular order. */
     List<String> list(Path directory) throws IOException;
 

@@ -96,4 +96,9 @@ public final class LocalDisk implements Disk {
             channel.force(true);
         }
     }
+
+    @Override
+    public boolean isDirectory(Path path) {
+        return Files.isDirectory(path);
+    }
 }

@@ -2,6 +2,7 @@ package io.raftlog.raft.gate;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.NewerFormatException;
@@ -9,9 +10,7 @@ import io.raftlog.log.disk.SmallFile;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.gate.DurableMarkContent.At;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -24,7 +23,7 @@ import java.util.function.Consumer;
  * later record, so the mark only increases. A stale mark is therefore still valid, and writes need no fsync. The mark is forced only so that a power
  * failure leaves a recent value.
  *
- * <p>Two slots, 512 bytes apart, are written in turn, so that a torn write leaves the previous value:
+ * <p>Two slots in different sectors get the same value, so that either one survives damage to the other:
  *
  * <pre>
  *   magic 8 | format version 4 | sequence 8 | term 8 | index 8 | log id 8 | record 8
@@ -42,6 +41,8 @@ public final class DurableMark implements AutoCloseable {
     private static final int CRC_AT = 8 + Integer.BYTES + 5 * Long.BYTES;
     private static final int SLOT_BYTES = CRC_AT + Integer.BYTES;
 
+    private static final ByteBuffer PADDING =
+            ByteBuffer.allocate(SLOT_SPACING - SLOT_BYTES).asReadOnlyBuffer();
     private static final Slot NO_SLOT = new Slot(-1, new At(EntryPosition.NONE));
 
     private final Disk disk;
@@ -74,12 +75,12 @@ public final class DurableMark implements AutoCloseable {
     }
 
     /** Reads the mark in a directory without modifying it. */
-    static DurableMarkContent read(Path directory) throws IOException {
+    static DurableMarkContent read(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(FILE);
-        if (!Files.exists(path)) {
+        if (!exists(disk, path)) {
             return new DurableMarkContent.Absent();
         }
-        Slot newest = newest(path, ByteBuffer.wrap(readSlots(path)));
+        Slot newest = newest(path, readSlots(disk, path));
         return newest.sequence() < 0 ? new DurableMarkContent.Unreadable(path + " is damaged") : newest.content();
     }
 
@@ -89,9 +90,11 @@ public final class DurableMark implements AutoCloseable {
      */
     static DurableMark open(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(FILE);
-        boolean present = Files.exists(path);
-        Slot newest = present ? newest(path, ByteBuffer.wrap(readSlots(path))) : NO_SLOT;
-        var mark = new DurableMark(disk, path, present ? disk.open(path) : disk.create(path), newest);
+        Slot newest = exists(disk, path) ? newest(path, readSlots(disk, path)) : NO_SLOT;
+        if (newest.sequence() < 0) {
+            disk.delete(path);
+        }
+        var mark = new DurableMark(disk, path, newest.sequence() < 0 ? disk.create(path) : disk.open(path), newest);
         if (newest.sequence() < 0) {
             mark.writeSlot(NO_SLOT.content());
             mark.force();
@@ -100,10 +103,18 @@ public final class DurableMark implements AutoCloseable {
         return mark;
     }
 
-    /** Reads the bytes of both slots, ignoring anything after them. */
-    private static byte[] readSlots(Path path) throws IOException {
-        try (InputStream in = Files.newInputStream(path)) {
-            return in.readNBytes(2 * SLOT_SPACING);
+    private static boolean exists(Disk disk, Path path) throws IOException {
+        Path directory = Objects.requireNonNull(path.getParent());
+        return disk.isDirectory(directory) && disk.list(directory).contains(FILE);
+    }
+
+    /** Reads the bytes of both slots, ignoring anything after them. Returns none if they are unreadable. */
+    private static ByteBuffer readSlots(Disk disk, Path path) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(2 * SLOT_SPACING);
+        try (DiskFile file = disk.open(path)) {
+            return bytes.slice(0, file.read(bytes, 0));
+        } catch (CorruptLogException unreadable) {
+            return bytes.limit(0);
         }
     }
 
@@ -145,10 +156,18 @@ public final class DurableMark implements AutoCloseable {
         onAdvance.accept(this);
     }
 
-    /** Raises the mark to a journal record up to which all appends are durable, in memory only. */
+    /**
+     * Raises the mark to a journal record up to which all appends are durable, and writes it without a force. Must be called
+     * before the appends are acknowledged, so that after a kill their damage cannot pass for a torn write.
+     */
     public void flushed(long logId, long record) {
         latest.updateAndGet(
                 at -> logId != at.logId() || record > at.sequence() ? new At(at.entry(), logId, record) : at);
+        try {
+            write();
+        } catch (IOException e) {
+            // The background writer repeats the write, and halts the node.
+        }
         onAdvance.accept(this);
     }
 
@@ -193,7 +212,7 @@ public final class DurableMark implements AutoCloseable {
                 }
                 file.close();
                 advance(checkpoint);
-                file = Files.exists(path) ? disk.open(path) : disk.create(path);
+                file = exists(disk, path) ? disk.open(path) : disk.create(path);
                 writeSlot(Objects.requireNonNull(latest.get()));
             }
             force();
@@ -212,7 +231,7 @@ public final class DurableMark implements AutoCloseable {
                 .putLong(content.logId())
                 .putLong(content.sequence());
         slot.putInt(SmallFile.crcOf(slot, CRC_AT)).flip();
-        file.write(List.of(slot), (sequence & 1) * SLOT_SPACING);
+        file.write(List.of(slot, PADDING, slot), 0);
         written = content;
     }
 

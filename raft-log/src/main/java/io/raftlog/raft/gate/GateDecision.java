@@ -54,6 +54,7 @@ final class GateDecision {
                                 .or(this::lostRecords)
                                 .or(this::lostHistory)
                                 .or(this::ambiguousDamage)
+                                .or(this::unprovenEnd)
                                 .or(this::unusableMembers));
     }
 
@@ -188,6 +189,24 @@ final class GateDecision {
                 ? Optional.of("in " + scan.directory() + ", " + damage
                         + "; there is no durable mark to distinguish a torn tail from lost entries")
                 : Optional.empty();
+    }
+
+    /**
+     * Without a mark or a clean shutdown, nothing shows that the journal is complete. A group's only voter opens anyway, because
+     * no other replica could have more.
+     */
+    private Optional<String> unprovenEnd() {
+        boolean proven = lowerBounds.mark() instanceof DurableMarkContent.At
+                || lowerBounds.cleanShutdown().isPresent()
+                || superseded();
+        boolean alone = scan.log()
+                .members()
+                .filter(members -> members.getConfigurationEntry().getPeersCount() == 1)
+                .isPresent();
+        return proven || alone
+                ? Optional.empty()
+                : Optional.of("the Raft log in " + scan.directory()
+                        + " may have lost its last entries: its durable mark is missing or damaged");
     }
 
     /**

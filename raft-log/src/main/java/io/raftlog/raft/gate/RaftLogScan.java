@@ -10,7 +10,6 @@ import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.journal.Vote;
 import io.raftlog.raft.journal.VoteFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -42,7 +41,7 @@ record RaftLogScan(
         Optional<SavedLog> saved = Optional.empty();
         Optional<String> unreadable = Optional.empty();
         try {
-            if (Files.isDirectory(directory)) {
+            if (disk.isDirectory(directory)) {
                 vote = VoteFile.read(disk, directory);
                 saved = SavedLog.read(disk, directory);
             }

@@ -138,7 +138,7 @@ public final class StartGate implements AutoCloseable {
         ReplicaFiles own = files.orElse(() -> log(groupId));
         Path markDirectory = own.directory();
         disk.createDirectories(markDirectory);
-        DurableMarkContent marked = DurableMark.read(markDirectory);
+        DurableMarkContent marked = DurableMark.read(disk, markDirectory);
         long committed = marked instanceof DurableMarkContent.At at ? at.entry().index() : Long.MAX_VALUE;
         RaftLogScan scan =
                 RaftLogScan.of(disk, log(groupId), journal, own, restored.last().index(), committed);

@@ -181,6 +181,11 @@ public final class SimulatedDisk implements Disk {
     }
 
     @Override
+    public boolean isDirectory(Path path) {
+        return directories.contains(path);
+    }
+
+    @Override
     public List<String> list(Path directory) throws IOException {
         if (!directories.contains(directory)) {
             throw new FileNotFoundException(directory.toString());

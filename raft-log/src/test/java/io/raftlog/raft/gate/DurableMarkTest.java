@@ -22,11 +22,12 @@ class DurableMarkTest {
 
     @Test
     void aMissingMarkIsAbsentAndANewOneStartsBeforeTheFirstEntry() throws IOException {
-        assertThat(DurableMark.read(directory)).isEqualTo(new DurableMarkContent.Absent());
+        assertThat(DurableMark.read(new LocalDisk(), directory)).isEqualTo(new DurableMarkContent.Absent());
 
         DurableMark.open(DISK, directory).close();
 
-        assertThat(DurableMark.read(directory)).isEqualTo(new DurableMarkContent.At(EntryPosition.NONE));
+        assertThat(DurableMark.read(new LocalDisk(), directory))
+                .isEqualTo(new DurableMarkContent.At(EntryPosition.NONE));
     }
 
     @Test
@@ -39,7 +40,8 @@ class DurableMarkTest {
             again.advance(new EntryPosition(1, 2));
         }
 
-        assertThat(DurableMark.read(directory)).isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 7)));
+        assertThat(DurableMark.read(new LocalDisk(), directory))
+                .isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 7)));
     }
 
     @Test
@@ -53,16 +55,18 @@ class DurableMarkTest {
 
             mark.directoryReplaced(new EntryPosition(2, 20));
 
-            assertThat(DurableMark.read(replica)).isEqualTo(new DurableMarkContent.At(new EntryPosition(2, 20)));
+            assertThat(DurableMark.read(new LocalDisk(), replica))
+                    .isEqualTo(new DurableMarkContent.At(new EntryPosition(2, 20)));
             mark.advance(new EntryPosition(2, 21));
         }
-        assertThat(DurableMark.read(replica)).isEqualTo(new DurableMarkContent.At(new EntryPosition(2, 21)));
-        assertThat(DurableMark.read(directory.resolve("replaced")))
+        assertThat(DurableMark.read(new LocalDisk(), replica))
+                .isEqualTo(new DurableMarkContent.At(new EntryPosition(2, 21)));
+        assertThat(DurableMark.read(new LocalDisk(), directory.resolve("replaced")))
                 .isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 7)));
     }
 
     @Test
-    void aTornWriteLeavesTheValueBefore() throws IOException {
+    void eitherSlotHasTheLatestValue() throws IOException {
         try (DurableMark mark = DurableMark.open(DISK, directory)) {
             for (int index = 1; index <= 4; index++) {
                 mark.advance(new EntryPosition(1, index));
@@ -71,22 +75,22 @@ class DurableMarkTest {
         }
         Path file = directory.resolve(DurableMark.FILE);
         byte[] bytes = Files.readAllBytes(file);
-        int newest = ByteBuffer.wrap(bytes).getLong(28) == 4 ? 0 : 512;
 
-        bytes[newest + 30] ^= 1;
+        bytes[30] ^= 1;
         Files.write(file, bytes);
-        assertThat(DurableMark.read(directory)).isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 3)));
+        assertThat(DurableMark.read(new LocalDisk(), directory))
+                .isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 4)));
 
-        bytes[(512 - newest) + 30] ^= 1;
+        bytes[512 + 30] ^= 1;
         Files.write(file, bytes);
-        assertThat(DurableMark.read(directory)).isInstanceOf(DurableMarkContent.Unreadable.class);
+        assertThat(DurableMark.read(new LocalDisk(), directory)).isInstanceOf(DurableMarkContent.Unreadable.class);
     }
 
     @Test
     void aMarkOfZerosIsUnreadable() throws IOException {
         Files.write(directory.resolve(DurableMark.FILE), new byte[1024]);
 
-        assertThat(DurableMark.read(directory)).isInstanceOf(DurableMarkContent.Unreadable.class);
+        assertThat(DurableMark.read(new LocalDisk(), directory)).isInstanceOf(DurableMarkContent.Unreadable.class);
     }
 
     @Test
@@ -97,7 +101,7 @@ class DurableMarkTest {
         bytes.putInt(8, 2).putInt(52, SmallFile.crcOf(bytes, 52));
         Files.write(file, bytes.array());
 
-        assertThatThrownBy(() -> DurableMark.read(directory))
+        assertThatThrownBy(() -> DurableMark.read(new LocalDisk(), directory))
                 .isInstanceOf(NewerFormatException.class)
                 .hasMessageContaining(file + " has format 2")
                 .hasMessageContaining("formats up to 1");

@@ -4,6 +4,7 @@ import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.ForwardingDisk;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.EntryPosition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,7 +41,7 @@ class DurableMarkWriterTest {
             // All marks are written, including the mark whose force is blocked.
             await().untilAsserted(() -> {
                 for (int group = 0; group < GROUPS; group++) {
-                    assertThat(DurableMark.read(directoryOf(group)))
+                    assertThat(DurableMark.read(new LocalDisk(), directoryOf(group)))
                             .isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 2)));
                 }
             });

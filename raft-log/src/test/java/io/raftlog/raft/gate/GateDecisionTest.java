@@ -74,11 +74,11 @@ class GateDecisionTest {
     }
 
     @Test
-    void anIntactLogOpensWithoutAMark() throws IOException {
+    void withoutAMarkALogThatLooksIntactIsQuarantined() throws IOException {
         mark = NO_MARK;
         new SyntheticRaftLog(group, 0, List.of(5, 5));
 
-        assertThat(repair()).isEmpty();
+        assertThat(reason(decide())).contains("may have lost its last entries");
     }
 
     @Test

@@ -56,7 +56,7 @@ class HostileGateFilesProperties {
     void anyMarkIsReadOrReportedAsUnreadable(@ForAll("marks") byte[] mark) throws IOException {
         Files.write(directory.resolve(DurableMark.FILE), mark);
 
-        assertThat(DurableMark.read(directory)).isNotInstanceOf(DurableMarkContent.Absent.class);
+        assertThat(DurableMark.read(new LocalDisk(), directory)).isNotInstanceOf(DurableMarkContent.Absent.class);
     }
 
     @Property(tries = 300)
@@ -103,7 +103,7 @@ class HostileGateFilesProperties {
         }
 
         assertThatThrownBy(() -> SavedLog.read(new LocalDisk(), directory)).isInstanceOf(CorruptLogException.class);
-        assertThat(DurableMark.read(directory)).isInstanceOf(DurableMarkContent.Unreadable.class);
+        assertThat(DurableMark.read(new LocalDisk(), directory)).isInstanceOf(DurableMarkContent.Unreadable.class);
         assertThatThrownBy(() -> VoteFile.read(new LocalDisk(), directory)).isInstanceOf(CorruptLogException.class);
         assertThat(new CleanShutdown(new LocalDisk(), directory).readAndDelete())
                 .isEmpty();

@@ -175,6 +175,7 @@ class StartGateTest {
     @Test
     void theRecordOfACleanStopIsUsedOnlyOnce() throws IOException {
         var log = new SyntheticRaftLog(log(), 0, List.of(3, 3));
+        Marks.open(log()).close();
         start();
         admit(ReplicaHistory.UNKNOWN).orElseThrow().close();
         gate.stopped(Set.of(GROUP));
@@ -236,6 +237,7 @@ class StartGateTest {
     @Test
     void theVoteIsDeletedWithTheRaftLog() throws IOException {
         new SyntheticRaftLog(log(), 0, List.of(3));
+        Marks.open(log()).close();
         start();
         admit(ReplicaHistory.UNKNOWN).orElseThrow().close();
         assertThat(log().resolve(VoteFile.FILE)).exists();
@@ -251,12 +253,13 @@ class StartGateTest {
     @Test
     void theMarkFollowsAppliedEntriesWhileItIsOpen() throws IOException {
         new SyntheticRaftLog(log(), 0, List.of(3));
+        Marks.open(log()).close();
         start();
         try (DurableMark mark = admit(ReplicaHistory.UNKNOWN).orElseThrow()) {
             mark.advance(new EntryPosition(1, 2));
 
-            await().untilAsserted(() ->
-                    assertThat(DurableMark.read(log())).isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 2))));
+            await().untilAsserted(() -> assertThat(DurableMark.read(new LocalDisk(), log()))
+                    .isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 2))));
         }
     }
 
