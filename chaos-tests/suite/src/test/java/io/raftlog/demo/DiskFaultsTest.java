@@ -7,15 +7,20 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.broker.halt.HaltNote;
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.fault.disk.LoopDisk;
 import io.raftlog.fault.disk.SystemCallFault;
+import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
 import io.raftlog.tools.cluster.LocalClusterException;
+import io.raftlog.verify.RaftlogLibrary;
+import io.raftlog.verify.RecordReader;
+import io.raftlog.verify.RecordSender;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -112,6 +117,48 @@ class DiskFaultsTest {
                 disk.empty();
                 await().atMost(DiskCluster.TIMEOUT).until(() -> notices(cluster).isEmpty());
             }
+        }
+    }
+
+    @LongRunning("fills two disks, and restarts all nodes")
+    @Test
+    void aNodeWithSpaceDoesNotFillTheTwoOthers() throws Exception {
+        assumeTrue(LoopDisk.unavailable().isEmpty(), () -> "no loop devices: " + LoopDisk.unavailable());
+        try (DiskCluster cluster = new DiskCluster(folder, Map.of())) {
+            // The first disk is full long before the second, so its replica also falls behind.
+            cluster.giveDisk(1, 128 * MIB);
+            cluster.giveDisk(2, 256 * MIB);
+            cluster.start();
+            try (RaftlogClient client = cluster.connect()) {
+                client.admin()
+                        .createTopic(NewTopic.of("orders").withPartitions(1))
+                        .get();
+            }
+            var clients = new RaftlogLibrary(cluster.nodes.clientConfig());
+            var orders = new TopicPartition("orders", 0);
+            try (RecordSender sender = clients.sender(Duration.ofSeconds(15), DiskCluster.TIMEOUT)) {
+                assertThatThrownBy(() -> {
+                            for (int i = 0; i < 1_000; i++) {
+                                sender.send(orders, new byte[1], new byte[500_000])
+                                        .get();
+                            }
+                        })
+                        .hasMessageContaining("no majority of the replicas has space");
+            }
+            assertThat(cluster.nodes.nodes()).allMatch(node -> node.state() == NodeState.RUNNING);
+
+            cluster.nodes.stop();
+            cluster.start();
+
+            try (RecordReader reader = clients.reader();
+                    RaftlogClient client = cluster.connect()) {
+                reader.assign(Map.of(orders, 0L));
+                await().atMost(DiskCluster.TIMEOUT)
+                        .pollInSameThread()
+                        .until(() -> !reader.poll(Duration.ofSeconds(1)).isEmpty());
+                client.admin().deleteTopic("orders").get();
+            }
+            await().atMost(DiskCluster.TIMEOUT).until(() -> notices(cluster).isEmpty());
         }
     }
 
