@@ -31,6 +31,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs {@code verify} with fixed sequences of faults against the leader of a partition. A seed determines the records
@@ -43,6 +45,9 @@ class ScenarioTest {
             LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster());
     private static final Duration WORK = Duration.ofSeconds(12);
     private static final int ACKS_BEFORE = 100;
+
+    /** With this seed, bit rot hits the last batches, a rollback follows a replacement, and an fsync takes five seconds. */
+    private static final long WORST_CASE_SEED = 1;
 
     /**
      * A reduced rate, because Kafka's library adds six workloads. At the usual rate, a machine with two CPUs would have
@@ -177,6 +182,34 @@ class ScenarioTest {
         assertValid(fault(FaultKind.HOSTILE, FaultTarget.METADATA_LEADER, 0));
     }
 
+    @LongRunning("about two minutes")
+    @ParameterizedTest
+    @EnumSource(names = {"BIT_ROT", "ROLLBACK"})
+    void aNodeLosesEntriesWhileAnotherLagsAndTheLastCopyIsDown(FaultKind loss) throws Exception {
+        var second = new Overlap(loss, Duration.ZERO, Duration.ZERO, true, WORST_CASE_SEED, Overlap.Scope.LAST_COPY);
+
+        assertValid(fault(FaultKind.KILL, 2).overlappedBy(second));
+    }
+
+    @LongRunning("about two minutes")
+    @Test
+    void kafkaClientsMakeProgressDespiteABrokenLinkASlowDiskAndBadSectors() throws Exception {
+        assumeAvailable(FaultKind.SLOW_DISK, FaultKind.BAD_SECTOR);
+        assertValid(
+                LAYOUT,
+                cluster -> Testbed.of(cluster, SEED),
+                cluster -> new KafkaLibrary(cluster.kafkaServers(), "consumer"),
+                fault(FaultKind.LINK, FaultTarget.METADATA_LEADER, 2),
+                new PlannedFault(
+                        FaultKind.SLOW_DISK,
+                        FaultTarget.METADATA_LEADER,
+                        ACKS_BEFORE,
+                        Duration.ZERO,
+                        Duration.ofSeconds(2),
+                        WORST_CASE_SEED),
+                fault(FaultKind.BAD_SECTOR, 2));
+    }
+
     private static void assumeAvailable(FaultKind... kinds) {
         for (FaultKind kind : kinds) {
             assumeTrue(kind.unavailable().isEmpty(), () -> kind.label() + ": " + kind.unavailable());
@@ -232,7 +265,12 @@ class ScenarioTest {
 
     private static List<String> labels(PlannedFault... faults) {
         return Stream.of(faults)
-                .flatMap(fault -> Stream.concat(Stream.of(fault.kind()), fault.overlap().map(Overlap::kind).stream()))
+                .flatMap(fault -> Stream.concat(
+                        Stream.of(fault.kind()),
+                        fault.overlap().stream()
+                                .flatMap(second -> second.scope() == Overlap.Scope.LAST_COPY
+                                        ? Stream.of(FaultKind.KILL, second.kind())
+                                        : Stream.of(second.kind()))))
                 .map(FaultKind::label)
                 .toList();
     }

@@ -1,5 +1,6 @@
 package io.raftlog.fault;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -8,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
@@ -16,7 +19,7 @@ import java.util.stream.Stream;
 /**
  * Kills a node and corrupts one of its segment files, its saved Raft logs or its journal. Healing restarts the node, which must detect
  * the damage and rebuild the replica from the other nodes. A flipped bit may be detected only after the node has
- * started serving, so healing waits until the file has been repaired.
+ * started serving, so {@link #awaitRepair(Testbed)} waits until the file has been repaired.
  *
  * @param seed the seed that selects the file and the position in it
  */
@@ -24,6 +27,8 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
     /** The kind of damage. */
     public enum Damage {
         FLIPPED_BIT(FaultKind.BIT_ROT),
+        /** A flipped bit in the last batch of each partition, where it looks like a torn write. */
+        FLIPPED_TAILS(FaultKind.BIT_ROT),
         TRUNCATION(FaultKind.TRUNCATE);
 
         private final FaultKind kind;
@@ -57,7 +62,11 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
         try {
             var random = new Random(seed);
             List<Path> files = files(testbed.node(node).data());
-            if (!files.isEmpty()) {
+            if (damage == Damage.FLIPPED_TAILS) {
+                for (Path file : activeSegments(testbed.node(node).data())) {
+                    damage(file, random);
+                }
+            } else if (!files.isEmpty()) {
                 damage(files.get(random.nextInt(files.size())), random);
             }
         } catch (IOException e) {
@@ -67,7 +76,9 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
 
     private void damage(Path file, Random random) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-            long position = (long) (random.nextDouble() * DAMAGEABLE_FRACTION * channel.size());
+            long position = damage == Damage.FLIPPED_TAILS
+                    ? channel.size() - 1
+                    : (long) (random.nextDouble() * DAMAGEABLE_FRACTION * channel.size());
             if (damage == Damage.TRUNCATION) {
                 channel.truncate(position);
             } else {
@@ -97,6 +108,19 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
         }
     }
 
+    /** The last segment of each partition that is large enough to be damaged. */
+    static Collection<Path> activeSegments(Path data) {
+        return Stream.ofNullable(data.resolve("partitions").toFile().listFiles())
+                .flatMap(Stream::of)
+                .flatMap(partition -> Stream.ofNullable(partition.listFiles())
+                        .flatMap(Stream::of)
+                        .filter(file -> file.getName().endsWith(LOG) && file.length() > MIN_FILE_BYTES)
+                        .map(File::toPath)
+                        .max(Comparator.naturalOrder())
+                        .stream())
+                .toList();
+    }
+
     private static boolean isOfPartitions(Path file, List<String> partitions) {
         String name = file.getFileName().toString();
         return name.startsWith("partitions.")
@@ -107,7 +131,11 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
     @Override
     public void heal(Testbed testbed) {
         testbed.startIfStopped(node);
-        if (damage == Damage.FLIPPED_BIT) {
+    }
+
+    @Override
+    public void awaitRepair(Testbed testbed) {
+        if (damage != Damage.TRUNCATION) {
             awaitRepair(testbed.node(node).data().resolve("partitions"));
         }
     }
@@ -142,6 +170,7 @@ public record DamagedFile(int node, Damage damage, long seed) implements NodeFau
 
     @Override
     public String description() {
-        return "a log file of node " + node + (damage == Damage.TRUNCATION ? " truncated" : " with a flipped bit");
+        return (damage == Damage.FLIPPED_TAILS ? "each last batch" : "a log file") + " of node " + node
+                + (damage == Damage.TRUNCATION ? " truncated" : " with a flipped bit");
     }
 }

@@ -27,6 +27,11 @@ public interface Fault {
         return true;
     }
 
+    /** Gives a healthy cluster the history that this fault needs. Returns whether the cluster has to recover from that. */
+    default boolean prepare(Testbed testbed) {
+        return false;
+    }
+
     void inject(Testbed testbed);
 
     /**
@@ -34,6 +39,9 @@ public interface Fault {
      * nothing if there is nothing to heal.
      */
     void heal(Testbed testbed);
+
+    /** Waits until the cluster has repaired what only the fault knows of. Called once all faults are healed. */
+    default void awaitRepair(Testbed testbed) {}
 
     /** An exact description of the fault, for the output and the history. */
     String description();

@@ -28,6 +28,8 @@ public enum FaultKind {
     CUT("cut"),
     /** A network partition in one direction: the node cannot send, or cannot receive. */
     ONE_WAY("one-way"),
+    /** Cuts the link between two nodes only. */
+    LINK("link"),
     /** Delays every byte from and to a node. */
     SLOW("slow"),
     /** Cuts and restores the links of a node repeatedly. */
@@ -46,6 +48,10 @@ public enum FaultKind {
     TRUNCATE("truncate"),
     /** Deletes a node's data directory. */
     WIPE("wipe"),
+    /** Gives a node an earlier copy of its data directory. */
+    ROLLBACK("rollback"),
+    /** Makes reads of segments fail. */
+    BAD_SECTOR("bad-sector", Requirement.TRACING),
     /** Makes an fsync fail. */
     FSYNC("fsync", Requirement.TRACING),
     /** Delays every fsync. */

@@ -40,6 +40,7 @@ public final class Testbed implements AutoCloseable {
     private final NodeDisks disks;
     private final NodeCables cables;
     private volatile Optional<Path> otherVersion = Optional.empty();
+    private volatile boolean waitsForStarts = true;
     private volatile NodeClocks clocks = NodeClocks.NONE;
     private final Map<Integer, SystemCallFault> callFaults = new ConcurrentHashMap<>();
     private final Map<Integer, DutyCycle> throttles = new ConcurrentHashMap<>();
@@ -128,10 +129,25 @@ public final class Testbed implements AutoCloseable {
         }
     }
 
-    /** Starts the node if it is stopped, and waits until it is ready. */
+    /** Starts the node if it is stopped, and waits until it is ready, except in {@link #withoutWaiting}. */
     void startIfStopped(int node) {
-        if (node(node).state() == NodeState.STOPPED) {
+        if (node(node).state() != NodeState.STOPPED) {
+            return;
+        }
+        if (waitsForStarts) {
             cluster.startNode(node, START_TIMEOUT, ready -> {});
+        } else {
+            cluster.launch(node);
+        }
+    }
+
+    /** Heals a fault without waiting for the nodes that it starts, because another fault may keep them from becoming ready. */
+    public void withoutWaiting(Runnable healing) {
+        waitsForStarts = false;
+        try {
+            healing.run();
+        } finally {
+            waitsForStarts = true;
         }
     }
 
@@ -182,8 +198,8 @@ public final class Testbed implements AutoCloseable {
     }
 
     /** Makes system calls of the node's process fail or take longer, until {@link #removeSyscallFault}. */
-    void injectSyscallFault(int node, String fault) {
-        node(node).pid().ifPresent(pid -> callFaults.put(node, SystemCallFault.inject(pid, fault)));
+    void injectSyscallFault(int node, String fault, Path... files) {
+        node(node).pid().ifPresent(pid -> callFaults.put(node, SystemCallFault.inject(pid, fault, files)));
     }
 
     void removeSyscallFault(int node) {

@@ -8,15 +8,21 @@ import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.PartitionId;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tools.cli.cluster.HealthView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.IntToLongFunction;
+import java.util.stream.IntStream;
 
 /**
  * Queries the health and the leaders of a cluster through raftlog's admin API.
@@ -28,6 +34,8 @@ final class ClusterObserver implements ClusterHealth {
     private static final long MAX_ENTRIES_BEHIND = 64;
 
     private static final int REQUEST_TIMEOUT_SECONDS = 10;
+    private static final Set<ErrorCode> UNRECOVERED =
+            Set.of(ErrorCode.NOT_READY, ErrorCode.CATCHING_UP, ErrorCode.NODE_IMPAIRED, ErrorCode.REPLICA_DIVERGED);
 
     private final RaftlogClient client;
     private final WorkloadPlan workload;
@@ -79,6 +87,9 @@ final class ClusterObserver implements ClusterHealth {
             status.quarantined()
                     .forEach(replica ->
                             problems.add("node " + node.nodeId() + " has a quarantined replica: " + replica));
+            status.notices().stream()
+                    .filter(notice -> UNRECOVERED.contains(notice.code()))
+                    .forEach(notice -> problems.add(notice.message()));
             replicas.addAll(status.replicas());
         }
         problems.addAll(await(client.admin().placement().describe())
@@ -95,6 +106,38 @@ final class ClusterObserver implements ClusterHealth {
             problems.addAll(unfinishedTransactions());
         }
         return problems;
+    }
+
+    /**
+     * Returns how {@code cluster health} is wrong, if it passes although a replica lacks records. It compares each replica's own
+     * end offset with what the clients have seen, and so does not rely on the leaders.
+     *
+     * @param required how many records every replica of a partition must have
+     */
+    Optional<String> falseHealth(IntToLongFunction required) throws InterruptedException {
+        long[] records =
+                IntStream.range(0, workload.partitions()).mapToLong(required).toArray();
+        Optional<ClusterDescription> cluster = await(client.admin().describeCluster());
+        Optional<List<Topic>> topics = await(client.admin().listTopics());
+        if (cluster.isEmpty()
+                || topics.isEmpty()
+                || !HealthView.of(cluster.get(), topics.get()).healthy()) {
+            return Optional.empty();
+        }
+        for (int partition = 0; partition < records.length; partition++) {
+            var name = new TopicPartition(workload.topic(), partition);
+            long complete = cluster.get().nodes().stream()
+                    .flatMap(node -> node.status().stream())
+                    .flatMap(status -> status.replicas().stream())
+                    .filter(replica -> replica.topicPartition().equals(Optional.of(name))
+                            && replica.logEndOffset() >= records[name.partition()])
+                    .count();
+            if (complete < workload.replicationFactor()) {
+                return Optional.of("the cluster was called healthy, but only " + complete + " replicas of " + name
+                        + " had " + records[partition] + " records; ");
+            }
+        }
+        return Optional.empty();
     }
 
     /** Returns the cleanup mode of each partition, keyed by its directory name. Returns empty if the request fails. */

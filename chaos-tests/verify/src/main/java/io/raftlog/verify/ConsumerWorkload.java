@@ -82,6 +82,10 @@ final class ConsumerWorkload implements WorkloadClient {
             List<ReadRecord> records = reader.poll(POLL_TIMEOUT);
             journal.recorder().ok(process, "poll", Journal.polled(records), Details.NONE);
             journal.counters().succeeded(records.size());
+            records.stream()
+                    .map(ReadRecord::topicPartition)
+                    .distinct()
+                    .forEach(partition -> journal.counters().progressed("reads of " + partition));
             return true;
         } catch (RaftlogException e) {
             return !journal.failed(process, "poll", Journal.polling(), Details.NONE, e);

@@ -1,6 +1,8 @@
 package io.raftlog.verify;
 
+import io.raftlog.fault.BadSectors;
 import io.raftlog.fault.BrokenConnections;
+import io.raftlog.fault.BrokenLink;
 import io.raftlog.fault.ClockJump;
 import io.raftlog.fault.DamagedFile;
 import io.raftlog.fault.DamagedFile.Damage;
@@ -17,6 +19,7 @@ import io.raftlog.fault.Kill;
 import io.raftlog.fault.MovingReplica;
 import io.raftlog.fault.NetworkPartition;
 import io.raftlog.fault.NetworkPartition.Blocked;
+import io.raftlog.fault.OldDirectory;
 import io.raftlog.fault.Pause;
 import io.raftlog.fault.PowerCut;
 import io.raftlog.fault.PulledCable;
@@ -44,6 +47,7 @@ final class FaultFactory {
     private static final int MAX_CPU_PERCENT = 25;
     private static final int MAX_CPU_PERIOD_MS = 1_000;
     private static final int MAX_FSYNC_DELAY_MS = 300;
+    private static final Duration STALLED_FSYNC_DELAY = Duration.ofSeconds(5);
     /** The largest clock jump: one year, which exceeds the default retention time. */
     private static final int MAX_JUMP_SECONDS = 365 * 24 * 60 * 60;
     /** The free space of a nearly full disk. With this much left, a node refuses records but keeps running. */
@@ -65,6 +69,8 @@ final class FaultFactory {
             case CUT -> new NetworkPartition(node, Blocked.BOTH, cutState(random));
             case ONE_WAY ->
                 new NetworkPartition(node, random.nextBoolean() ? Blocked.OUTBOUND : Blocked.INBOUND, cutState(random));
+            case LINK ->
+                new BrokenLink(node, beginningWith(node, nodes).get(random.nextInt(1, nodes.size())), cutState(random));
             case SLOW -> new SlowLink(node, millis(random, MAX_DELAY_MS), millis(random, MAX_DELAY_MS));
             case FLAP ->
                 new FlappingLink(node, cutState(random), millis(random, MAX_FLAP_MS), millis(random, MAX_FLAP_MS));
@@ -81,11 +87,16 @@ final class FaultFactory {
             case RESET -> new BrokenConnections(node);
             case HALF_CLOSE -> new HalfClosedConnections(node);
             case HOSTILE -> new HostileCallers(node, seed);
-            case BIT_ROT -> new DamagedFile(node, Damage.FLIPPED_BIT, random.nextLong());
+            case BIT_ROT ->
+                new DamagedFile(
+                        node, random.nextBoolean() ? Damage.FLIPPED_TAILS : Damage.FLIPPED_BIT, random.nextLong());
             case TRUNCATE -> new DamagedFile(node, Damage.TRUNCATION, random.nextLong());
             case WIPE -> new WipedNode(node);
+            case ROLLBACK -> new OldDirectory(node, random.nextBoolean());
+            case BAD_SECTOR -> new BadSectors(node);
             case FSYNC -> new FailedFsync(node);
-            case SLOW_DISK -> new SlowDisk(node, millis(random, MAX_FSYNC_DELAY_MS));
+            case SLOW_DISK ->
+                new SlowDisk(node, random.nextBoolean() ? STALLED_FSYNC_DELAY : millis(random, MAX_FSYNC_DELAY_MS));
             case DISK_FULL -> new FullDisk(node, random.nextBoolean() ? 0 : LOW_SPACE_BYTES);
             case POWER -> new PowerCut(node);
             case CLOCK -> new ClockJump(node, jump(random));

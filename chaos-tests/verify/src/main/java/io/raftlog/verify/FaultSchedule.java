@@ -9,12 +9,13 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeSet;
 
 /**
  * An endless series of random faults from a seed. Each round contains every kind once, in random order, so that a short
  * run covers as many kinds as possible. One fault in three is combined with a second fault on the same node, if one of
- * the enabled kinds may overlap it.
+ * the enabled kinds may overlap it. Two of three others get a second fault on another node, on the same condition.
  *
  * <p>Confined to one thread.
  */
@@ -65,18 +66,24 @@ public final class FaultSchedule implements Iterator<PlannedFault> {
                 Duration.ofMillis(MIN_HOLD_MS + random.nextInt(MAX_HOLD_MS - MIN_HOLD_MS))
                         .multipliedBy(kind == FaultKind.STARVE ? STARVATION_FACTOR : 1),
                 random.nextLong());
-        return random.nextInt(OVERLAP_ONE_IN) == 0
-                ? overlap(planned).map(planned::overlappedBy).orElse(planned)
-                : planned;
+        Overlap.Scope scope = Overlap.Scope.SAME_NODE;
+        if (random.nextInt(OVERLAP_ONE_IN) != 0) {
+            if (random.nextInt(OVERLAP_ONE_IN) == 0) {
+                return planned;
+            }
+            scope = random.nextBoolean() ? Overlap.Scope.OTHER_NODE : Overlap.Scope.LAST_COPY;
+        }
+        return overlap(planned, scope).map(planned::overlappedBy).orElse(planned);
     }
 
     /**
      * Returns a random second fault to overlap the planned one, or empty if none of the enabled kinds may overlap it.
      */
-    private Optional<Overlap> overlap(PlannedFault planned) {
-        List<FaultKind> possible = kinds.stream()
-                .filter(Overlap.possibleWith(planned.kind())::contains)
-                .toList();
+    private Optional<Overlap> overlap(PlannedFault planned, Overlap.Scope scope) {
+        Set<FaultKind> allowed = scope == Overlap.Scope.SAME_NODE
+                ? Overlap.possibleWith(planned.kind())
+                : Overlap.possibleBeside(planned.kind());
+        List<FaultKind> possible = kinds.stream().filter(allowed::contains).toList();
         if (possible.isEmpty()) {
             return Optional.empty();
         }
@@ -85,6 +92,7 @@ public final class FaultSchedule implements Iterator<PlannedFault> {
                 Duration.ofMillis(random.nextInt((int) planned.hold().toMillis())),
                 Duration.ofMillis(random.nextInt(MAX_LONGER_MS)),
                 random.nextBoolean(),
-                random.nextLong()));
+                random.nextLong(),
+                scope));
     }
 }

@@ -72,6 +72,7 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
             Details details = committing(group, reader.epoch());
             if (!journal.call(memberProcess, "commit", request, details, () -> {
                 reader.commit(next);
+                journal.counters().progressed("offset commits");
                 return request;
             })) {
                 return false;

@@ -22,23 +22,30 @@ final class Injection {
     private final long beganNanos;
     private final int connections;
     private final long affectedBytesBefore;
+    private final boolean majority;
     private String problem = "";
+    private String findings = "";
     private boolean effective;
     private long healedNanos;
 
-    private Injection(Fault fault, Testbed testbed, HistoryRecorder recorder) {
+    private Injection(Fault fault, Testbed testbed, HistoryRecorder recorder, boolean majority) {
+        this.majority = majority;
         this.fault = fault;
         this.testbed = testbed;
         this.recorder = recorder;
-        record("begin");
+        record("begin", majority);
         this.beganNanos = System.nanoTime();
         this.connections = connections();
         this.affectedBytesBefore = testbed.network().affectedBytes();
     }
 
-    /** Injects a fault. A fault that does not {@link Fault#lasts last} is already healed when this method returns. */
-    static Injection begin(Fault fault, Testbed testbed, HistoryRecorder recorder) {
-        Injection injection = new Injection(fault, testbed, recorder);
+    /**
+     * Injects a fault. A fault that does not {@link Fault#lasts last} is already healed when this method returns.
+     *
+     * @param majority whether a majority stays healthy. If not, it counts as unhealthy until the cluster has recovered
+     */
+    static Injection begin(Fault fault, Testbed testbed, HistoryRecorder recorder, boolean majority) {
+        Injection injection = new Injection(fault, testbed, recorder, majority);
         injection.attempt(() -> fault.inject(testbed));
         if (!fault.lasts()) {
             injection.heal();
@@ -53,12 +60,15 @@ final class Injection {
     void heal() {
         effective = problem.isEmpty() && hadEffect();
         attempt(() -> fault.heal(testbed));
-        record("heal");
+        record("heal", majority);
         healedNanos = System.nanoTime();
     }
 
     /** @param unhealthy a description of the problems that remain; empty if the cluster has recovered */
     InjectedFault recovered(String unhealthy) {
+        if (!majority) {
+            record("recover", true);
+        }
         return new InjectedFault(
                 fault.kind().label(),
                 fault.description(),
@@ -67,7 +77,16 @@ final class Injection {
                 beganNanos,
                 healedNanos,
                 System.nanoTime(),
-                problem + unhealthy);
+                findings + problem + unhealthy);
+    }
+
+    void awaitRepair() {
+        attempt(() -> fault.awaitRepair(testbed));
+    }
+
+    /** Adds a finding about the time in which the fault lasted. */
+    void report(String finding) {
+        findings += finding;
     }
 
     private void attempt(Runnable step) {
@@ -86,7 +105,8 @@ final class Injection {
      */
     private boolean hadEffect() {
         return switch (fault.kind()) {
-            case CUT, ISOLATE_RACK, ONE_WAY, SLOW, FLAP -> testbed.network().affectedBytes() > affectedBytesBefore;
+            case CUT, LINK, ISOLATE_RACK, ONE_WAY, SLOW, FLAP ->
+                testbed.network().affectedBytes() > affectedBytesBefore;
             case RESET, HALF_CLOSE -> connections > 0;
             case FSYNC ->
                 fault.nodes().stream()
@@ -101,6 +121,8 @@ final class Injection {
                     BIT_ROT,
                     TRUNCATE,
                     WIPE,
+                    ROLLBACK,
+                    BAD_SECTOR,
                     SLOW_DISK,
                     DISK_FULL,
                     POWER,
@@ -119,11 +141,10 @@ final class Injection {
                 .sum();
     }
 
-    private void record(String step) {
+    private void record(String step, boolean healthyMajority) {
         recorder.nemesis(
                 fault.kind().label(),
                 EventPayload.json(fault.nodes().stream().map(node -> "n" + node).toList()),
-                // A majority is always healthy, because only one node or rack is broken at a time.
-                Details.of("step", step).with("what", fault.description()).with("majority", true));
+                Details.of("step", step).with("what", fault.description()).with("majority", healthyMajority));
     }
 }

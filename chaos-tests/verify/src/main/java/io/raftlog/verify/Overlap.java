@@ -26,7 +26,7 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * A second fault that overlaps another one. Both affect the same node, so a majority stays healthy.
+ * A second fault that overlaps another one. At most one node loses data.
  *
  * <p>Immutable.
  *
@@ -35,7 +35,18 @@ import java.util.Set;
  * @param outlasts whether the second fault is healed last, if {@link #endsLast} allows a choice
  * @param seed the seed for all other random decisions
  */
-public record Overlap(FaultKind kind, Duration after, Duration longer, boolean outlasts, long seed) {
+public record Overlap(FaultKind kind, Duration after, Duration longer, boolean outlasts, long seed, Scope scope) {
+
+    /** The nodes that the second fault affects. */
+    public enum Scope {
+        /** The node of the first fault, so that a majority stays healthy. */
+        SAME_NODE,
+        /** Another node, while the first one lags, is down or is being rebuilt. */
+        OTHER_NODE,
+        /** Like {@link #OTHER_NODE}, but a third node is killed just before, and returns last with the only intact copy. */
+        LAST_COPY
+    }
+
     /** Faults that separate a node from the majority. */
     private static final Set<FaultKind> ISOLATING = EnumSet.of(CUT, ONE_WAY, FLAP, UNPLUG);
     /** Faults that may stop the node's process. Healing them restarts the node and waits until it is ready. */
@@ -45,6 +56,18 @@ public record Overlap(FaultKind kind, Duration after, Duration longer, boolean o
         if (after.isNegative() || longer.isNegative()) {
             throw new IllegalArgumentException("the counts and durations of a fault must not be negative");
         }
+    }
+
+    public Overlap(FaultKind kind, Duration after, Duration longer, boolean outlasts, long seed) {
+        this(kind, after, longer, outlasts, seed, Scope.SAME_NODE);
+    }
+
+    /** The kinds of fault that may hit another node during {@code first}. */
+    static Set<FaultKind> possibleBeside(FaultKind first) {
+        if (first == KILL || first == PAUSE || first == CUT || first == POWER) {
+            return EnumSet.of(KILL, BIT_ROT, TRUNCATE, WIPE, FaultKind.ROLLBACK, DISK_FULL, POWER);
+        }
+        return first == WIPE ? EnumSet.of(KILL, DISK_FULL, POWER) : Set.of();
     }
 
     /**

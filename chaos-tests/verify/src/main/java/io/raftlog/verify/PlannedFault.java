@@ -14,7 +14,7 @@ import java.util.Optional;
  * @param pause an additional delay before the fault is injected
  * @param hold how long the fault lasts; ignored for faults that end by themselves
  * @param seed the seed for all other random decisions
- * @param overlap a second fault on the same node
+ * @param overlap a second fault during this one
  */
 public record PlannedFault(
         FaultKind kind,

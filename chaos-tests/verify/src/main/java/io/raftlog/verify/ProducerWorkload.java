@@ -21,6 +21,7 @@ final class ProducerWorkload implements WorkloadClient {
     private static final int MAX_IN_FLIGHT = 4;
     private static final int KEYS = 40;
     private static final int MAX_PADDING = 600;
+    private static final int LARGE_PADDING = 130 << 10;
     /**
      * The delivery timeout of the producers with an odd number. It is shorter than most faults, so that some sends have
      * an unknown outcome.
@@ -82,7 +83,9 @@ final class ProducerWorkload implements WorkloadClient {
     private void send(RecordSender sender, long process, long program) {
         var partition = new TopicPartition(plan.topic(), random.nextInt(plan.partitions()));
         var checked = new CheckedValue(
-                CheckedValue.value(lane, counter++), "k" + random.nextInt(KEYS), random.nextInt(MAX_PADDING));
+                CheckedValue.value(lane, counter++),
+                "k" + random.nextInt(KEYS),
+                random.nextInt(MAX_PADDING) + (journal.counters().largeValues() ? LARGE_PADDING : 0));
         EventPayload request = Journal.sendRequest(partition, checked.value());
         Details details = Details.of("pid", (long) lane << 20 | producers).with("prog", program);
         journal.recorder().invoke(process, "send", request, details);

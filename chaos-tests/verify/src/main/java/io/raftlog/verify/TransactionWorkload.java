@@ -135,6 +135,7 @@ public final class TransactionWorkload implements WorkloadClient {
             sender.commit();
             journal.recorder().ok(process, "txn", written, Details.NONE);
             journal.counters().succeeded(0);
+            journal.counters().progressed("transactions");
             retried.clear();
             return true;
         } catch (RaftlogException e) {

@@ -1,10 +1,15 @@
 package io.raftlog.verify;
 
 import io.raftlog.tools.report.VerifyResult;
+import java.time.Duration;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
 
 /**
  * Counts the operations of the clients.
@@ -20,6 +25,12 @@ final class WorkloadCounters {
     private final LongAdder operations = new LongAdder();
     private final Map<String, Activity> activities = new ConcurrentSkipListMap<>();
     private final AckRate ackRate;
+    private final Map<String, Long> progress = new ConcurrentHashMap<>();
+
+    /** The number of acknowledged sends of each partition, at the first acknowledgement of each second. */
+    private final ConcurrentSkipListMap<Long, long[]> acknowledgedBySecond = new ConcurrentSkipListMap<>();
+
+    private volatile boolean largeValues;
     private volatile long acknowledgedInRampUp;
 
     WorkloadCounters(int partitions, long beganNanos) {
@@ -39,6 +50,12 @@ final class WorkloadCounters {
 
     void acknowledged(int partition, boolean duplicate) {
         acknowledged.incrementAndGet(partition);
+        progressed("writes to partition " + partition);
+        acknowledgedBySecond.computeIfAbsent(
+                TimeUnit.NANOSECONDS.toSeconds(System.nanoTime()),
+                second -> IntStream.range(0, acknowledged.length())
+                        .mapToLong(acknowledged::get)
+                        .toArray());
         ackRate.acknowledged(System.nanoTime());
         operations.increment();
         if (duplicate) {
@@ -67,6 +84,31 @@ final class WorkloadCounters {
     void succeeded(long recordsRead) {
         operations.increment();
         read.add(recordsRead);
+    }
+
+    /** Counts a success of the kind of operation that {@code what} names. */
+    void progressed(String what) {
+        progress.merge(what, 1L, Long::sum);
+    }
+
+    /** The successes of each kind of operation that has ever had one. */
+    Map<String, Long> progress() {
+        return new TreeMap<>(progress);
+    }
+
+    /** A lower bound for the sends to a partition that were acknowledged at least this long ago. */
+    long acknowledgedBefore(int partition, Duration age) {
+        var then = acknowledgedBySecond.lowerEntry(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - age.toNanos()));
+        return then == null ? 0 : then.getValue()[partition];
+    }
+
+    /** Whether producers should send values that are too large for a node's journal to keep a copy. */
+    boolean largeValues() {
+        return largeValues;
+    }
+
+    void largeValues(boolean large) {
+        largeValues = large;
     }
 
     long acknowledged(int partition) {

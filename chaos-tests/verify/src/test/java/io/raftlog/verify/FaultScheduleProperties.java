@@ -49,17 +49,19 @@ class FaultScheduleProperties {
     void anOverlappingFaultIsOfASelectedKindAndHitsTheSameNode(
             @ForAll("possible") Set<FaultKind> kinds, @ForAll long seed) {
         for (PlannedFault planned : first(50, kinds, seed)) {
-            planned.overlap().ifPresent(second -> {
-                Fault fault = FaultFactory.of(second.kind(), second.seed(), 2, NODES, node -> "rack-" + node);
+            planned.overlap()
+                    .filter(second -> second.scope() == Overlap.Scope.SAME_NODE)
+                    .ifPresent(second -> {
+                        Fault fault = FaultFactory.of(second.kind(), second.seed(), 2, NODES, node -> "rack-" + node);
 
-                assertThat(kinds).contains(second.kind());
-                assertThat(second.kind()).isNotEqualTo(planned.kind());
-                assertThat(fault(planned).lasts()).isTrue();
-                assertThat(fault.nodes())
-                        .containsExactly(2)
-                        .isEqualTo(fault(planned).nodes());
-                assertThat(second.after()).isLessThan(planned.hold());
-            });
+                        assertThat(kinds).contains(second.kind());
+                        assertThat(second.kind()).isNotEqualTo(planned.kind());
+                        assertThat(fault(planned).lasts()).isTrue();
+                        assertThat(fault.nodes())
+                                .containsExactly(2)
+                                .isEqualTo(fault(planned).nodes());
+                        assertThat(second.after()).isLessThan(planned.hold());
+                    });
         }
     }
 

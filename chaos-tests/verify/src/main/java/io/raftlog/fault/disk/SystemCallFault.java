@@ -9,8 +9,12 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.io.Writer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Injects faults into the system calls of a running process, using {@code strace}. The faults last until this object is
@@ -51,22 +55,17 @@ public final class SystemCallFault implements AutoCloseable {
         }
     }
 
-    /** @param fault an argument for strace's {@code -e inject}, such as {@code fdatasync:error=EIO} */
-    public static SystemCallFault inject(long pid, String fault) {
+    /**
+     * @param fault an argument for strace's {@code -e inject}, such as {@code fdatasync:error=EIO}
+     * @param files the only files whose calls are affected; none for all
+     */
+    public static SystemCallFault inject(long pid, String fault, Path... files) {
+        List<String> command = new ArrayList<>(List.of("strace", "-f", "-p", Long.toString(pid), "-o", "/dev/null"));
+        command.addAll(List.of("-e", "trace=" + fault.split(":")[0], "-e", "inject=" + fault));
+        Stream.of(files).forEach(file -> command.addAll(List.of("-P", file.toString())));
         try {
-            Process strace = new ProcessBuilder(
-                            "strace",
-                            "-f",
-                            "-p",
-                            Long.toString(pid),
-                            "-e",
-                            "trace=" + fault.split(":")[0],
-                            "-e",
-                            "inject=" + fault,
-                            "-o",
-                            "/dev/null")
-                    .redirectErrorStream(true)
-                    .start();
+            Process strace =
+                    new ProcessBuilder(command).redirectErrorStream(true).start();
             var printed = new BufferedReader(new InputStreamReader(strace.getInputStream(), UTF_8));
             String line = printed.readLine();
             if (line == null || !line.contains("attached")) {

@@ -42,8 +42,9 @@ import picocli.CommandLine.Option;
             "Inject faults into a cluster while clients use it, and check what they saw.",
             "",
             "Starts three nodes, or --nodes, in a temporary directory, with proxies between them. While producers,"
-                    + " consumers, a consumer group and transactions are running, one node at a time is killed, paused,"
-                    + " cut off and so on, sometimes by two faults at once. Then all faults are healed, the nodes are"
+                    + " consumers, a consumer group and transactions are running, nodes are killed, paused,"
+                    + " cut off and so on, sometimes two or three at once. Clients must make progress while a"
+                    + " majority is healthy. Then all faults are healed, the nodes are"
                     + " restarted, the topics are read from the beginning, the replicas' files are compared byte by byte,"
                     + " and the nodes' logs are searched for errors that no fault explains."
                     + " With --bootstrap-server the same clients use that cluster, and no faults are injected."
@@ -105,8 +106,8 @@ public final class VerifyCommand extends Subcommand {
             names = "--faults",
             paramLabel = "KIND,..",
             description =
-                    "The faults to inject: kill, pause, starve, restart, rolling, cut, one-way, slow, flap, reset,"
-                            + " half-close, bit-rot, truncate, wipe; fsync and slow-disk (need strace);"
+                    "The faults to inject: kill, pause, starve, restart, rolling, cut, one-way, link, slow, flap, reset,"
+                            + " half-close, bit-rot, truncate, wipe, rollback; fsync, bad-sector and slow-disk (need strace);"
                             + " disk-full, power and unplug (need root on Linux); clock (needs a C compiler);"
                             + " isolate-rack (needs three racks);"
                             + " move, node-gone and voter-gone (need four nodes); churn (creates and deletes topics during the whole run);"

@@ -29,10 +29,19 @@ enum Explanation {
     DAMAGE_FOUND_AT_START(
             "io.raftlog.raft.gate.StartGate",
             "Raft group \\S+ is quarantined: (the Raft log in \\S+ ends with .*|\\S+\\.(log|entries) at byte \\d+: .*"
+                    + "|\\S+ has a damaged entry that was durable .*"
                     + "|in \\S+, \\S+ at byte \\d+: .*; the damage lies before the end of the checkpoint)",
             "",
             "",
             Cause.DAMAGED_FILE),
+    /** A directory was replaced or rolled back, so its replicas are stale or missing. */
+    STALE_DIRECTORY(
+            "io.raftlog.raft.gate.StartGate",
+            "Raft group \\S+ is quarantined: (node \\d+ remembers a later state .*|there is no entry in .*)",
+            "",
+            "",
+            Cause.OTHER_DIRECTORY),
+
     /**
      * A bit was flipped in a file that is not read at startup. The damage is found later, by the scrubber or by a read
      * for another replica.
@@ -91,16 +100,7 @@ enum Explanation {
                     + " current state is (CLOSING|CLOSED)",
             "",
             Cause.NONE),
-    /**
-     * A leader saw a higher term while it was preparing an append. The appender fails, which is harmless because the
-     * leader steps down.
-     */
-    APPENDER_SAW_A_HIGHER_TERM(
-            "org.apache.ratis.server.leader.LogAppenderDaemon",
-            "\\S+-LogAppenderDaemon failed",
-            "java\\.lang\\.IllegalStateException: currentTerm: expected == \\d+ but computed == \\d+",
-            "",
-            Cause.NONE),
+
     /** A member was removed, and the leader's log appender for it was interrupted while reading an entry. */
     APPENDER_INTERRUPTED(
             "org.apache.ratis.server.raftlog.RaftLog",
@@ -145,6 +145,7 @@ enum Explanation {
         NONE,
         FAILED_FSYNC,
         FULL_DISK,
+        OTHER_DIRECTORY,
         DAMAGED_FILE,
         FLIPPED_BIT;
 
@@ -152,10 +153,11 @@ enum Explanation {
             FaultKind kind = fault.kind();
             return switch (this) {
                 case NONE -> true;
-                case FAILED_FSYNC -> kind == FaultKind.FSYNC && fault.covers(time);
+                case FAILED_FSYNC -> (kind == FaultKind.FSYNC || kind == FaultKind.BAD_SECTOR) && fault.covers(time);
                 case FULL_DISK -> kind == FaultKind.DISK_FULL && fault.covers(time);
                 case DAMAGED_FILE -> (kind == FaultKind.BIT_ROT || kind == FaultKind.TRUNCATE) && fault.covers(time);
-                case FLIPPED_BIT -> kind == FaultKind.BIT_ROT && fault.covers(time);
+                case OTHER_DIRECTORY -> (kind == FaultKind.ROLLBACK || kind == FaultKind.WIPE) && fault.covers(time);
+                case FLIPPED_BIT -> (kind == FaultKind.BIT_ROT || kind == FaultKind.BAD_SECTOR) && fault.covers(time);
             };
         }
     }

@@ -95,11 +95,9 @@ class NodeLogCheckerTest {
             org.apache.kafka.common.errors.InvalidTxnStateException: The producer attempted a transactional operation in an \
             invalid state.
             """),
-            entry(Explanation.APPENDER_SAW_A_HIGHER_TERM, """
-            2026-11-21T04:15:40.530Z WARN  [n1@group-9D7B00000003->n2-PipelinedLogAppender-LogAppenderDaemon] \
-            o.a.r.s.l.LogAppenderDaemon: n1@group-9D7B00000003->n2-PipelinedLogAppender-LogAppenderDaemon failed
-            java.lang.IllegalStateException: currentTerm: expected == 112 but computed == 113
-            	at org.apache.ratis.util.Preconditions.assertTrue(Preconditions.java:77)
+            entry(Explanation.STALE_DIRECTORY, """
+            2026-11-21T03:41:40.672Z ERROR [raftlog-rollback-guard] i.raftlog.raft.gate.StartGate: Raft group verify/1 is \
+            quarantined: node 3 remembers a later state of the data directory, so this is an older copy
             """),
             entry(Explanation.APPENDER_INTERRUPTED, """
             2026-11-21T13:29:50.387Z ERROR [n3@group-995D00000003->n1-PipelinedLogAppender-LogAppenderDaemon] \

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -439,7 +440,22 @@ public final class LocalCluster implements AutoCloseable {
      *
      * @return the nodes that the cluster has removed
      */
+    /** Starts a stopped node without waiting for it, because it may be unable to become ready before others do. */
+    public void launch(int id) {
+        try (ClusterDirectory.Lock lock = lock()) {
+            startNodes(List.of(id), started -> List.of());
+        }
+    }
+
     private List<Integer> startNodes(List<Integer> ids, Duration timeout, Consumer<NodeReady> progress) {
+        return startNodes(ids, started -> {
+            List<NodeAddress> addresses =
+                    started.stream().map(ClusterState.Member::address).toList();
+            return new ReadinessWaiter(directory, clientConfig(addresses), started).await(timeout, progress);
+        });
+    }
+
+    private List<Integer> startNodes(List<Integer> ids, Function<List<ClusterState.Member>, List<Integer>> await) {
         requireFreePorts(ids.stream().map(directory::member).toList());
         keys().ifPresent(keys -> keys.writeClientFiles(kafkaServers()));
         List<ClusterState.Member> started = new ArrayList<>();
@@ -454,12 +470,7 @@ public final class LocalCluster implements AutoCloseable {
                 started.add(node);
                 directory.write(directory.state().with(node));
             }
-            if (started.isEmpty()) {
-                return List.of();
-            }
-            List<NodeAddress> addresses =
-                    started.stream().map(ClusterState.Member::address).toList();
-            return new ReadinessWaiter(directory, clientConfig(addresses), started).await(timeout, progress);
+            return started.isEmpty() ? List.of() : await.apply(started);
         } catch (RuntimeException e) {
             stopNodes(started);
             throw e;
