@@ -120,7 +120,12 @@ final class BackgroundTasks implements AutoCloseable {
                 storage.replicas(),
                 storage.directory().newReplicas(),
                 consensus.reports()::report,
-                partition -> consensus.liveness().leaders().find(partition).isPresent(),
+                partition -> consensus
+                        .liveness()
+                        .leaders()
+                        .find(partition)
+                        .filter(leader -> !consensus.liveness().suspects(leader.nodeId()))
+                        .isPresent(),
                 System::nanoTime);
         node.notices().add(reconciler::notices);
         this.reconcileTask = node.tasks().create("reconciler", () -> reconcile(reconciler));
@@ -352,7 +357,7 @@ final class BackgroundTasks implements AutoCloseable {
         noticeLogTask.interrupt();
         balancerTask.interrupt();
         handoverTask.interrupt();
-        catchUpTask.interrupt();
+        catchUpTask.close();
         impairmentTask.interrupt();
         diskSpaceTask.close();
         moverTask.interrupt();

@@ -22,6 +22,7 @@ record Recovery(
         RecoveryCoordinator coordinator,
         LostMajorityCheck check,
         EpochExchange epochs,
+        RollbackGuard rollbacks,
         OrphanedTransactions orphans,
         PeriodicTask orphansTask,
         CompletableFuture<?> ended) {
@@ -66,6 +67,7 @@ record Recovery(
                 new RecoveryCoordinator(nodeId, consensus.metadata(), survivor, generation, node.clock()),
                 check,
                 epochs,
+                rollbacks,
                 orphans,
                 node.resources().add(node.tasks().create("orphaned-transactions", orphans::run)),
                 CompletableFuture.anyOf(survivor.restart(), rollbacks.restart(), generation.fenced()));
@@ -80,6 +82,7 @@ record Recovery(
     void registered() {
         check.callAll();
         epochs.registered();
+        rollbacks.registered();
         orphansTask.wake();
     }
 }

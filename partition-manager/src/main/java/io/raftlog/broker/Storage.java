@@ -93,7 +93,7 @@ record Storage(
         node.measure(HeapShare.PRODUCERS, state::producerBytes);
         node.measure(HeapShare.ABORTED_TRANSACTIONS, state::abortedBytes);
         node.measure(HeapShare.SEGMENTS, () -> ReplicaStateLimits.segmentBytes(replicas));
-        var epochs = new DirectoryEpochs(new LocalDisk(), directory.raft());
+        var epochs = new DirectoryEpochs(new LocalDisk(), directory.raft(), directory.hasData());
         return new Storage(directory, generation, epochs, halts, failStop, space, replicas, state);
     }
 }

@@ -81,6 +81,13 @@ public record ClusterMembership(
                 && step.reason() != Reassignment.Reason.REPLENISH;
     }
 
+    /** Whether a rebuild waits for the vote of a node that is down or being removed, so that a repair must go first. */
+    public boolean waitsForLostNode(Reassignment step) {
+        return step.target().stream()
+                .anyMatch(nodeId -> step.needsVoteOf(nodeId)
+                        && (state(nodeId) == NodeState.DOWN || state(nodeId) == NodeState.LEAVING));
+    }
+
     public Optional<Reassignment> reassignment(PartitionId partition) {
         return Optional.ofNullable(reassignments.get(partition));
     }

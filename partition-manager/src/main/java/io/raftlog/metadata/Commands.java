@@ -275,6 +275,12 @@ public final class Commands {
         return command(change().setCancelMove(PartitionIds.toProto(partition)));
     }
 
+    /** Like {@link #rebuildReplica}, for a lost replica whose vote another rebuild {@linkplain Reassignment#needsVoteOf needs}. */
+    public static Command rebuildReplicaFirst(PartitionId partition, int nodeId) {
+        return command(change().setRebuildReplica(
+                        replica(partition, nodeId).toBuilder().setOvertakes(true)));
+    }
+
     public static Command rebuildReplica(PartitionId partition, int nodeId) {
         return command(change().setRebuildReplica(replica(partition, nodeId)));
     }

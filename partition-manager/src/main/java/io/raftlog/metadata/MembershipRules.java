@@ -181,7 +181,7 @@ final class MembershipRules {
                     "node " + nodeId + " holds no replica of " + draft.before().nameOf(partition),
                     "see the replicas: raftlog partition list");
         }
-        if (step != null && (membership.isPaused(step) || step.needsVoteOf(nodeId))) {
+        if (step != null && (membership.isPaused(step) || (replica.getOvertakes() && step.needsVoteOf(nodeId)))) {
             // This step may never end, so the replica must not wait for it.
             moves.rebuildBefore(step, nodeId);
             return moves.settled();

@@ -74,10 +74,12 @@ final class ReplicaMoves {
         }
     }
 
-    private static boolean replaces(PlannedMove move, Reassignment inProgress) {
+    private boolean replaces(PlannedMove move, Reassignment inProgress) {
         boolean repeats =
                 inProgress.reason() == move.reason() && inProgress.target().equals(move.target());
-        return inProgress.yieldsToRepair() && move.reason().isRepair() && !repeats;
+        return (inProgress.yieldsToRepair() || draft.membership().waitsForLostNode(inProgress))
+                && move.reason().isRepair()
+                && !repeats;
     }
 
     private boolean isValid(PlannedMove move) {

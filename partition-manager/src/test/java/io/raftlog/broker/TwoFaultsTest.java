@@ -4,6 +4,7 @@ import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.tier.Slow;
@@ -143,6 +144,21 @@ class TwoFaultsTest {
         eventually().until(() -> nodes.leaderOf(orders) == 2);
         nodes.stop(1);
         produce(1);
+        assertThat(nodes.readAll(orders)).isEqualTo(acknowledged);
+    }
+
+    @Test
+    void aDamagedReplicaDoesNotBlockTheRemovalOfADeadNode() throws Exception {
+        nodes.startNode(4);
+        nodes.stop(3);
+        produce(1);
+        nodes.files(2).flipBit(NodeFiles.groupOf(orders));
+        eventually().until(() -> nodes.metadata().getMovesCount() == 1);
+
+        nodes.changeNode(3, ChangeNodeRequest.Change.REMOVE_WITH_REPLICAS);
+
+        eventually().until(() -> nodes.metadata().getNodesCount() == 3);
+        awaitRepaired();
         assertThat(nodes.readAll(orders)).isEqualTo(acknowledged);
     }
 

@@ -11,6 +11,9 @@ package io.raftlog.log;
  *     {@link #NO_TOMBSTONE} if that range has no tombstone
  */
 public record CompactionProgress(long firstDirtyOffset, long earliestDeleteHorizonMs) {
+    /** The file in a log's directory that has its progress. */
+    public static final String FILE = "compaction.mark";
+
     public static final long NO_TOMBSTONE = Long.MAX_VALUE;
 
     /** Nothing was compacted yet, or the progress is unknown. */

@@ -58,7 +58,7 @@ public final class LogSplice {
                 disk.rename(head.resolve(name), tail.resolve(name));
             }
         }
-        RemovedTombstones.merge(disk, head, tail);
+        RemovedTombstones.merge(disk, head, offset, tail);
         disk.syncDirectory(tail);
         disk.delete(tail.resolve(NAME));
     }

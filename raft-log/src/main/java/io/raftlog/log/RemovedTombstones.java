@@ -22,7 +22,7 @@ public final class RemovedTombstones {
 
     private RemovedTombstones() {}
 
-    /** Returns the offset: 0 if none was removed, and the log's end offset if the file is damaged. */
+    /** Returns the offset: 0 if none was removed, and the log's end offset if a compacted log has no intact file. */
     public static long endOffset(PartitionLog log) throws IOException {
         return Math.min(read(log.disk(), log.directory()), log.endOffset());
     }
@@ -32,29 +32,29 @@ public final class RemovedTombstones {
             return new ChecksummedFile(disk, directory.resolve(NAME), MAGIC, VERSION)
                     .read()
                     .map(ByteBuffer::getLong)
-                    .orElse(0L);
+                    .orElse(disk.list(directory).contains(CompactionProgress.FILE) ? Long.MAX_VALUE : 0);
         } catch (CorruptLogException | BufferUnderflowException damaged) {
             return Long.MAX_VALUE;
         }
     }
 
     /** Leaves the higher offset of two closed logs in the second one. */
-    static void merge(Disk disk, Path from, Path to) throws IOException {
+    static void merge(Disk disk, Path from, long fromEndOffset, Path to) throws IOException {
         if (read(disk, from) > read(disk, to)) {
-            disk.rename(from.resolve(NAME), to.resolve(NAME));
+            disk.replace(to.resolve(NAME), encode(Math.min(read(disk, from), fromEndOffset)));
         }
     }
 
     /** Raises the offset durably. Must be called before the removal is visible, and by one thread at a time. */
     public static void raise(PartitionLog log, long endOffset) throws IOException {
-        if (endOffset > 0) {
+        if (endOffset > 0 || !log.disk().list(log.directory()).contains(NAME)) {
             long raised = Math.max(endOffset, endOffset(log));
-            log.replaceFile(
-                    NAME,
-                    ChecksummedFile.framed(
-                            MAGIC,
-                            VERSION,
-                            ByteBuffer.allocate(Long.BYTES).putLong(raised).flip()));
+            log.replaceFile(NAME, encode(raised));
         }
+    }
+
+    private static ByteBuffer encode(long offset) {
+        return ChecksummedFile.framed(
+                MAGIC, VERSION, ByteBuffer.allocate(Long.BYTES).putLong(offset).flip());
     }
 }

@@ -467,6 +467,18 @@ public final class PartitionReplica implements LocalPartition {
         return machine.log().bytesFrom(offset);
     }
 
+    /**
+     * Deletes segments below the log start offset of another replica. This one may lack the disk space for the entries that precede
+     * the command that moved it.
+     */
+    public void deleteExpired(long leaderLogStartOffset) throws IOException {
+        machine.deleteExpired(leaderLogStartOffset);
+    }
+
+    public long logStartOffset() {
+        return machine.logStartOffset();
+    }
+
     /** The part of the leader's log that this replica lacks. */
     public Backlog backlog() {
         return machine.backlog();

@@ -369,6 +369,11 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         return current.writes().hasUnwrittenBelow(end) ? 0 : end;
     }
 
+    /** See {@link PartitionReplica#deleteExpired}. */
+    void deleteExpired(long leaderLogStartOffset) throws IOException {
+        log().deleteBefore(Math.min(leaderLogStartOffset, firstReplicatedOffset));
+    }
+
     PartitionReplica.Backlog backlog() {
         return seed == null ? new PartitionReplica.Backlog(0, log().endOffset()) : seed.backlog(log().endOffset());
     }

@@ -22,6 +22,7 @@ import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
 import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -29,6 +30,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,16 +106,24 @@ final class ReplicaSeed implements Closeable {
         }
     }
 
-    /** Identifies the batch with the record before {@code endOffset}, by what compaction preserves; 0 if it is empty. */
+    /**
+     * Identifies the batch with the record before {@code endOffset}; 0 if it is empty. The low half covers what compaction
+     * preserves. The high half is the batch's CRC, or 0 if compaction has rewritten it.
+     */
     private static long fingerprint(PartitionLog log, long endOffset) throws IOException {
         try (StoredBatches found = log.find(endOffset - 1, log.endOffset(), 1)) {
             RecordBatch batch = RecordBatches.in(found.read()).iterator().next();
-            return batch.count() == 0
-                    ? 0
-                    : 1
-                            + Integer.toUnsignedLong(Objects.hash(
-                                    batch.baseOffset(), batch.nextOffset(), batch.leaderEpoch(), batch.producerId()));
+            int header = Objects.hash(batch.baseOffset(), batch.nextOffset(), batch.leaderEpoch(), batch.producerId());
+            long crc =
+                    batch.count() == batch.offsets() && batch.deleteHorizonMs().isEmpty() ? batch.crc() : 0;
+            return batch.count() == 0 ? 0 : (crc << Integer.SIZE) | Integer.toUnsignedLong(header);
         }
+    }
+
+    /** Whether two fingerprints differ in a half that both know. */
+    private static boolean differ(long one, long other) {
+        return LongStream.of(0xFFFF_FFFFL, ~0xFFFF_FFFFL)
+                .anyMatch(half -> (one & half) != 0 && (other & half) != 0 && (one & half) != (other & half));
     }
 
     private SeedSource.Session open(int nodeId, UUID groupId, long atLeastIndex) throws IOException {
@@ -121,7 +132,9 @@ final class ReplicaSeed implements Closeable {
             return source.open(nodeId, groupId, atLeastIndex);
         }
         long heldOffset = own.damage().isPresent() ? 0 : own.committedEndOffset();
-        SeedSource.Session session = source.open(nodeId, groupId, atLeastIndex, heldOffset);
+        // The replica may have advanced while this attempt was queued. A source that is merely behind it must refuse.
+        long appliedIndex = own.restored().map(EntryPosition::index).orElse(0L);
+        SeedSource.Session session = source.open(nodeId, groupId, Math.max(atLeastIndex, appliedIndex), heldOffset);
         try {
             requireSameHistory(session.manifest(), own.log(), heldOffset);
             makeRoom(session.manifest(), own);
@@ -142,24 +155,29 @@ final class ReplicaSeed implements Closeable {
             throw new SeedRejectedException(
                     "the seed begins at offset " + origin.tailOffset() + " instead of " + heldOffset);
         }
+
+        long own = origin.fingerprint() == 0 ? 0 : fingerprint(log, heldOffset);
+        if (manifest.endOffset() < heldOffset || differ(own, origin.fingerprint())) {
+            String reason = "the other replicas lack its committed record at offset " + (heldOffset - 1);
+            divergence = reason;
+            throw new SeedRejectedException(reason);
+        }
         if (origin.tailOffset() != 0) {
             // The installation reads this segment, and could not be undone.
             try (PinnedLog held = log.pin(heldOffset)) {
                 held.verifyLastSegment(bytes -> true);
             }
         }
-        long own = origin.fingerprint() == 0 ? 0 : fingerprint(log, heldOffset);
-        if (manifest.endOffset() < heldOffset || (own != 0 && own != origin.fingerprint())) {
-            String reason = "the other replicas lack its committed record at offset " + (heldOffset - 1);
-            divergence = reason;
-            throw new SeedRejectedException(reason);
-        }
     }
 
     /** Deletes the records that have expired meanwhile. Requests a rebuild if only the replaced files are in the way. */
     private void makeRoom(SeedManifest manifest, PartitionStateMachine own) throws IOException {
-        own.log().deleteBefore(Math.min(manifest.origin().logStartOffset(), own.firstReplicatedOffset()));
-        long free = Math.max(0, space.bytes());
+        own.deleteExpired(manifest.origin().logStartOffset());
+        long received = Stream.ofNullable(seeding.incoming().toFile().listFiles())
+                .flatMap(Stream::of)
+                .mapToLong(File::length)
+                .sum();
+        long free = Math.max(0, space.bytes()) + received;
         if (manifest.origin().tailOffset() == 0
                 && manifest.totalBytes() > free
                 && manifest.totalBytes() < free + own.log().sizeBytes()) {

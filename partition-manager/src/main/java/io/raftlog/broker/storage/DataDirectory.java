@@ -285,14 +285,16 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * Like {@link #keep}, for a replica that has diverged.
+     * Like {@link #keep}, for a replica that has diverged, and for its Raft log if that is quarantined.
      *
      * @param id empty for the metadata
      * @param index the replica's last Raft index, which tells two such events apart
      */
-    public void keepDiverged(Optional<PartitionId> id, long index) throws IOException {
+    public void keepDiverged(UUID group, Optional<PartitionId> id, long index) throws IOException {
         String name = id.map(partition -> partition.asUuid().toString()).orElse(METADATA);
-        link(id.map(this::partition).orElse(metadata()), diverged().resolve(name + "-" + index));
+        Path kept = diverged().resolve(name + "-" + index);
+        link(id.map(this::partition).orElse(metadata()), kept);
+        link(raft().resolve("quarantined").resolve(group.toString()), kept);
     }
 
     /** The directory with the copies of {@link #keepDiverged}. It need not exist. */

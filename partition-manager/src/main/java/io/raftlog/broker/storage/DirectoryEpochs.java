@@ -40,6 +40,9 @@ public final class DirectoryEpochs {
     private static final int VERSION = 1;
     private static final int PEER_BYTES = Integer.BYTES + Long.BYTES + DirectoryEpoch.BYTES;
 
+    /** An ordinal below that of every registration. */
+    private static final long OLDEST = 1;
+
     private record Own(long ordinal, Map<Integer, Long> sequences) {}
 
     private final ChecksummedFile file;
@@ -52,7 +55,7 @@ public final class DirectoryEpochs {
     private final Set<Integer> accepted = ConcurrentHashMap.newKeySet();
 
     /** The durable state. */
-    private volatile Own own = new Own(0, Map.of());
+    private volatile Own own;
 
     /** The ordinal for the next save. Guarded by this. */
     private long ordinal;
@@ -65,19 +68,18 @@ public final class DirectoryEpochs {
     private volatile long lastWriteNanos;
 
     /**
-     * Reads the epochs. A missing or damaged file is no sign of a rollback, so the directory then counts as unregistered.
+     * Reads the epochs. A directory that has data, but no readable file, cannot show its age. It counts as older than any that a
+     * peer remembers.
      *
      * @param raftDirectory the directory of the Raft logs, which the file is thus restored with
      */
-    public DirectoryEpochs(Disk disk, Path raftDirectory) {
+    public DirectoryEpochs(Disk disk, Path raftDirectory, boolean hasData) {
+        this.own = new Own(hasData ? OLDEST : 0, Map.of());
         this.file = new ChecksummedFile(disk, raftDirectory.resolve("directory-epochs"), MAGIC, VERSION);
         try {
             file.read().ifPresent(this::decode);
         } catch (IOException | BufferUnderflowException e) {
-            LOG.warn(
-                    "cannot read {}, so this start detects no older copy of a data directory: {}",
-                    file.path(),
-                    e.toString());
+            LOG.warn("cannot read {}: {}", file.path(), e.toString());
         }
         this.ordinal = own.ordinal();
     }
@@ -157,7 +159,7 @@ public final class DirectoryEpochs {
             ordinal = 1
                     + remembered.values().stream()
                             .mapToLong(DirectoryEpoch::ordinal)
-                            .reduce(Math.max(0, metadataIndex), Math::max);
+                            .reduce(Math.max(OLDEST, metadataIndex), Math::max);
         }
     }
 

@@ -81,7 +81,7 @@ public record RepairPlan(List<PlannedMove> moves, List<PartitionId> stranded) {
                 PartitionId id = topic.partitionId(number);
                 boolean free = membership
                         .reassignment(id)
-                        .map(step -> isReplaced(step, inputs))
+                        .map(step -> isReplaced(step, inputs) || membership.waitsForLostNode(step))
                         .orElse(true);
                 if (free && !inputs.lacksMajority(replicas)) {
                     due.add(id);

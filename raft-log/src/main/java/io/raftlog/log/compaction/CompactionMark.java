@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  */
 record CompactionMark(PartitionLog log) {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionMark.class);
-    private static final String NAME = "compaction.mark";
+    private static final String NAME = CompactionProgress.FILE;
     private static final int MAGIC = 0x524C434D;
     private static final short VERSION = 1;
     private static final int BYTES = 4 + 2 + 8 + 8 + 4;

@@ -5,6 +5,7 @@ import io.raftlog.log.BatchReader;
 import io.raftlog.log.CleaningStoppedException;
 import io.raftlog.log.CompactionProgress;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.RemovedTombstones;
 import io.raftlog.log.SealedSegment;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.IoThrottle;
@@ -102,6 +103,7 @@ public final class LogCleaner {
         }
         CompactionProgress after = new CompactionProgress(keysEnd, cleaning.earliestDeleteHorizonMs());
         if (!after.equals(before)) {
+            RemovedTombstones.raise(log, 0);
             new CompactionMark(log).write(after);
         }
         return new CleaningResult(

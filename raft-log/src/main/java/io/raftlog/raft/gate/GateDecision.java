@@ -199,11 +199,8 @@ final class GateDecision {
         boolean proven = lowerBounds.mark() instanceof DurableMarkContent.At
                 || lowerBounds.cleanShutdown().isPresent()
                 || superseded();
-        boolean alone = scan.log()
-                .members()
-                .filter(members -> members.getConfigurationEntry().getPeersCount() == 1)
-                .isPresent();
-        return proven || alone
+
+        return proven || scan.log().isOnlyVoter()
                 ? Optional.empty()
                 : Optional.of("the Raft log in " + scan.directory()
                         + " may have lost its last entries: its durable mark is missing or damaged");

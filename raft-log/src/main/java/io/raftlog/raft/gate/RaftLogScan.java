@@ -22,7 +22,7 @@ import java.util.Optional;
  * @param vote the vote; empty if its file is missing or damaged
  * @param saved the log in the directory; empty if it is missing or damaged
  * @param recovered the saved log with the journal's records; a new log if none is saved
- * @param unreadable why the vote or the saved log cannot be read, although the file exists
+ * @param unreadable why the vote, the saved log or the journal cannot be read, although the file exists
  */
 record RaftLogScan(
         Path directory,
@@ -49,7 +49,12 @@ record RaftLogScan(
             unreadable = Optional.of(String.valueOf(e.getMessage()));
         }
         Recovered recovered = journal.recover(saved.orElseGet(SavedLog::empty), files, checkpoint, committed);
-        return new RaftLogScan(directory, vote, saved, recovered, unreadable);
+        return new RaftLogScan(
+                directory,
+                vote,
+                saved,
+                recovered,
+                recovered.log().isOnlyVoter() ? unreadable : unreadable.or(journal::unreadable));
     }
 
     /** Whether the replica has neither a term nor a log, as when it is new or its creation was interrupted. */

@@ -33,6 +33,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
  */
 public final class JournalRecovery {
     private static final int WINDOW_BYTES = 64 << 10;
+    private static final int PAGE_BYTES = 4 << 10;
 
     /**
      * @param log the longest prefix of the log whose entries all have their data. It supersedes all records
@@ -49,6 +50,8 @@ public final class JournalRecovery {
     private final Path directory;
     /** The records that no saved log supersedes, by log id and sequence. */
     private final Map<Long, NavigableMap<Long, Found>> records = new HashMap<>();
+
+    private Optional<String> unreadable = Optional.empty();
 
     /** @param directory the directory with the files of all journals */
     public JournalRecovery(Disk disk, Path directory) {
@@ -107,21 +110,35 @@ public final class JournalRecovery {
         }
     }
 
-    private static Optional<ByteBuffer> read(DiskFile file, long position, int length, int crc) throws IOException {
+    private Optional<ByteBuffer> read(DiskFile file, long position, int length, int crc) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(length);
         boolean valid = readOrZeros(file, bytes, position) == length
                 && RecordHeader.crcOf(List.of(bytes.flip().duplicate())) == crc;
         return valid ? Optional.of(bytes) : Optional.empty();
     }
 
-    /** Reads unreadable bytes as zeros, so that their records count as missing. */
-    private static int readOrZeros(DiskFile file, ByteBuffer target, long position) throws IOException {
+    /** Retries a failed read page by page. Unreadable pages count as zeros, so that their records are missing. */
+    private int readOrZeros(DiskFile file, ByteBuffer target, long position) throws IOException {
         try {
             return file.read(target, position);
-        } catch (CorruptLogException unreadable) {
+        } catch (CorruptLogException first) {
             int count = (int) Math.max(0, Math.min(target.capacity(), file.size() - position));
-            return target.clear().put(new byte[count]).position();
+            for (int at = 0; at < count; at += PAGE_BYTES) {
+                ByteBuffer page = target.slice(at, Math.min(PAGE_BYTES, count - at));
+                try {
+                    file.read(page, position + at);
+                } catch (CorruptLogException again) {
+                    unreadable = Optional.of(String.valueOf(again.getMessage()));
+                    page.clear().put(new byte[page.capacity()]);
+                }
+            }
+            return target.position(count).position();
         }
+    }
+
+    /** Names a part of a journal that could not be read. It may have held the last records of any log. */
+    public Optional<String> unreadable() {
+        return unreadable;
     }
 
     /**
@@ -215,5 +232,6 @@ public final class JournalRecovery {
         }
         disk.syncDirectory(directory);
         records.clear();
+        unreadable = Optional.empty();
     }
 }

@@ -114,6 +114,12 @@ public record SavedLog(
         return new ChecksummedFile(disk, directory.resolve(FILE), MAGIC, VERSION);
     }
 
+    /** Whether the group has no other voter, so that no other replica can have more entries. */
+    public boolean isOnlyVoter() {
+        return members.filter(entry -> entry.getConfigurationEntry().getPeersCount() == 1)
+                .isPresent();
+    }
+
     /** The index after the last entry. */
     public long endIndex() {
         return startIndex + entries.size();

@@ -53,7 +53,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     private final Executor reads;
     private final UnreplicatedData recent;
 
-    /** The first entry of the last append that found no space, and when it first did. A group's appends do not overlap. */
+    /** The leader's first uncommitted entry that found no space, and when it first did. A group's appends do not overlap. */
     private volatile long refusedIndex = -1;
 
     private volatile long refusedNanos;
@@ -101,13 +101,13 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
         if (bytes == 0) {
             return;
         }
-        long first = request.getEntries(0).getIndex();
+        long first = request.getLeaderCommit() + 1;
+        boolean uncommitted = request.getEntries(request.getEntriesCount() - 1).getIndex() >= first;
         // An entry that cannot commit would also block a trim, and the reads of the next leader.
-        boolean blocksCommit = first == refusedIndex
-                && first > request.getLeaderCommit()
-                && System.nanoTime() - refusedNanos >= COMMIT_TIMEOUT_NANOS;
+        boolean blocksCommit =
+                first == refusedIndex && uncommitted && System.nanoTime() - refusedNanos >= COMMIT_TIMEOUT_NANOS;
         if (!machine.tryReserve(bytes, blocksCommit)) {
-            if (first != refusedIndex) {
+            if (uncommitted && first != refusedIndex) {
                 refusedIndex = first;
                 refusedNanos = System.nanoTime();
             }

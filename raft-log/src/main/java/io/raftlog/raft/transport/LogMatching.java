@@ -46,6 +46,10 @@ public final class LogMatching {
                 : committed.index();
         var previous = new EntryPosition(
                 append.getPreviousLog().getTerm(), append.getPreviousLog().getIndex());
+        if (committed.term() > append.getLeaderTerm() && committed.index() <= append.getLeaderCommit()) {
+            // The leader has committed an entry of an earlier term at that index. This replica's reply would depose it.
+            return Optional.of(previous);
+        }
         long claimed = append.getServerRequest().getTimeoutMs();
         if (claimed != UNKNOWN && termAt(log, previous.index()) == previous.term()) {
             long own = fingerprint(log, previous.index());

@@ -351,7 +351,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return heartbeats;
     }
 
-    /** Pauses the catch-up of all groups on a node that has no disk space, because each retry would send megabytes. */
+    /** Pauses the groups that a node has refused for lack of disk space, because each retry would send megabytes. */
     void pauseCatchUp(RaftPeerId peer) {
         noSpaceNanos.put(peer, System.nanoTime());
     }

@@ -57,6 +57,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private final long term;
     private final FollowerLag lag;
     private volatile boolean inSync;
+
+    /** Whether the follower had no disk space for the last committed entries. */
+    private volatile boolean refusedForSpace;
     /** Whether the last attempt to reserve append budget failed. Confined to the sending thread. */
     private boolean overBudget;
 
@@ -262,9 +265,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     private long catchUpPauseNanos() {
-        return getFollower().getNextIndex() > getRaftLog().getLastCommittedIndex()
-                ? 0
-                : getServerRpc().catchUpPauseNanos(getFollowerId());
+        return !refusedForSpace ? 0 : getServerRpc().catchUpPauseNanos(getFollowerId());
     }
 
     private boolean isPaused() {
@@ -409,6 +410,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         // what it has flushed. Otherwise a lost reply would make the follower of an idle group seem to lag forever.
         long matchIndex = Math.max(reply.getMatchIndex(), Math.min(previousIndex, reply.getFollowerCommit()));
         if (getFollower().updateMatchIndex(matchIndex)) {
+            refusedForSpace = false;
             getFollower().updateNextIndex(matchIndex + 1);
             // Report the new match index before the bookkeeping below, because this reply may commit entries that
             // clients are waiting for.
@@ -425,7 +427,10 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             return;
         }
         lag.onReply(false);
-        if (NoSpaceException.isCauseOf(failure)) {
+        // Uncommitted entries are retried sooner, because their commit may need this follower.
+        refusedForSpace = NoSpaceException.isCauseOf(failure)
+                && getFollower().getNextIndex() <= getRaftLog().getLastCommittedIndex();
+        if (refusedForSpace) {
             getServerRpc().pauseCatchUp(getFollowerId());
         }
         if (count == 1 && isRunning()) {

@@ -42,7 +42,9 @@ public final class MetadataFreshness {
     /** Records the metadata version in a node's heartbeat. */
     public synchronized void onHeartbeat(int node, long version) {
         long ownVersion = own.getAsLong();
-        if (oldestMissing.otherVersion() <= ownVersion && ownVersion < version) {
+        // A node's version goes back if its replica has diverged, and no other node will ever reach the earlier one.
+        boolean withdrawn = node == oldestMissing.node() && version <= ownVersion;
+        if (withdrawn || (oldestMissing.otherVersion() <= ownVersion && ownVersion < version)) {
             oldestMissing = new Lag(ownVersion, version, node, Duration.ZERO);
             missingSinceNanos = nanoTime.getAsLong();
         }

@@ -5,6 +5,7 @@ import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.OpenReplicas;
+import io.raftlog.log.LogClosedException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
@@ -14,6 +15,8 @@ import io.raftlog.peer.v1.BacklogResponse;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
 import io.raftlog.raft.PeerPort;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -89,14 +92,15 @@ public final class CatchUpMonitor {
 
     public PeerPort.Registration serve() {
         return port.serveCalls(METHOD, request -> {
-            long bytes = 0;
+            var response = BacklogResponse.newBuilder();
             for (BacklogRequest.From from : request.getPartitionsList()) {
-                bytes += replicas.replica(Protos.partitionId(from.getPartition()))
-                        .map(replica -> replica.bytesFrom(from.getOffset()))
-                        .orElse(0L);
+                Optional<PartitionReplica> replica = replicas.replica(Protos.partitionId(from.getPartition()));
+                response.setSizeBytes(response.getSizeBytes()
+                        + replica.map(led -> led.bytesFrom(from.getOffset())).orElse(0L));
+                response.addLogStartOffsets(
+                        replica.map(PartitionReplica::logStartOffset).orElse(0L));
             }
-            return CompletableFuture.completedFuture(
-                    BacklogResponse.newBuilder().setSizeBytes(bytes).build());
+            return CompletableFuture.completedFuture(response.build());
         });
     }
 
@@ -184,14 +188,30 @@ public final class CatchUpMonitor {
                             .setPartition(Protos.partitionId(id))
                             .setOffset(lacking.offset()));
         }
-        var responses = requests.entrySet().stream()
-                .map(request ->
-                        port.call(request.getKey(), METHOD, request.getValue().build(), INTERVAL))
-                .toList();
         return seedBytes
-                + responses.stream()
-                        .mapToLong(response -> response.join().getSizeBytes())
+                + requests.entrySet().stream()
+                        .mapToLong(request ->
+                                ask(request.getKey(), request.getValue().build()))
                         .sum();
+    }
+
+    /** Returns the bytes that a leader has beyond these replicas, and deletes their records that have expired meanwhile. */
+    private long ask(int leader, BacklogRequest request) {
+        BacklogResponse response = port.call(leader, METHOD, request, INTERVAL).join();
+        for (int i = 0; i < Math.min(request.getPartitionsCount(), response.getLogStartOffsetsCount()); i++) {
+            Optional<PartitionReplica> replica =
+                    replicas.replica(Protos.partitionId(request.getPartitions(i).getPartition()));
+            try {
+                if (replica.isPresent()) {
+                    replica.get().deleteExpired(response.getLogStartOffsets(i));
+                }
+            } catch (LogClosedException replaced) {
+                // A seed or a rebuild has deleted these files.
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        return response.getSizeBytes();
     }
 
     public Backlog backlog() {

@@ -387,11 +387,17 @@ public final class ReplicaReconciler {
         boolean due = image.membership()
                 .reassignment(quarantined)
                 .filter(step -> !image.membership().isPaused(step))
-                // A group with a leader still has the vote of the replica that is being removed, so the two can swap.
-                .map(step -> step.incoming() == nodeId || (step.needsVoteOf(nodeId) && hasLeader.test(quarantined)))
+                .map(step -> step.incoming() == nodeId)
                 .orElseGet(() -> members(quarantined, image).size() > 1);
         if (due) {
             reports.accept(Commands.rebuildReplica(quarantined, nodeId));
+        } else if (image.membership()
+                        .reassignment(quarantined)
+                        .filter(step -> step.needsVoteOf(nodeId))
+                        .isPresent()
+                && hasLeader.test(quarantined)) {
+            // A group with a leader still has the vote of the replica that is being removed, so the two can swap.
+            reports.accept(Commands.rebuildReplicaFirst(quarantined, nodeId));
         }
     }
 

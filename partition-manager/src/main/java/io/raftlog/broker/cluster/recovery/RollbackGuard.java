@@ -5,6 +5,7 @@ import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.DirectoryEpochs;
 import io.raftlog.broker.storage.LocalReplicas;
+import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
@@ -88,6 +89,31 @@ public final class RollbackGuard {
         return INTERVAL;
     }
 
+    /**
+     * Quarantines the single replicas that have left this node, and that only an older copy of the directory still has. Each would
+     * elect itself. Must be called after the node has registered, and before it serves clients.
+     */
+    public void registered() {
+        MetadataImage image = metadata.images().latest();
+        try {
+            for (PartitionId id : replicas.onDisk()) {
+                boolean forgotten = image.contains(id)
+                        && !image.replicas(id).contains(nodeId)
+                        && image.membership().reassignment(id).isEmpty()
+                        && !image.membership().hasLeft(id, nodeId);
+                if (forgotten
+                        && host.recovery()
+                                .state(id.asUuid())
+                                .filter(state -> state.voters().equals(Set.of(nodeId)))
+                                .isPresent()) {
+                    quarantine(id.asUuid(), "the partition has moved to another node, so this is an older copy");
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private void quarantineStale(int witness) throws IOException {
         String reason = "node " + witness + " remembers a later state of the data directory, so this is an older copy";
         LOG.warn("{}: {}", directory.root(), reason);
@@ -128,10 +154,12 @@ public final class RollbackGuard {
     }
 
     private void keepAside(UUID group, String reason) throws IOException {
-        directory.keepDiverged(
-                partitionOf(group),
-                host.position(group).map(at -> at.last().index()).orElse(0L));
+        long index = host.position(group).map(at -> at.last().index()).orElse(0L);
+        // The files are kept first, because a quarantined replica may be deleted at once. Its Raft log is complete only
+        // afterwards.
+        directory.keepDiverged(group, partitionOf(group), index);
         quarantine(group, reason + "; its files are kept in " + directory.diverged());
+        directory.keepDiverged(group, partitionOf(group), index);
         if (partitionOf(group).isEmpty()) {
             restart.complete(null);
         }
