@@ -110,8 +110,7 @@ final class RegistrationRules {
                 moves.reassign(reassignment.in(Reassignment.Phase.REMOVING));
             } else if (isIncoming || draft.holds(reassignment.partition(), nodeId)) {
                 // Other changes may need this node's replicas, so it must not wait for them. The start gate keeps its
-                // empty
-                // replica from voting meanwhile.
+                // empty replica from voting meanwhile.
                 replaceable &= !reassignment.isRecovery();
                 if ((reassignment.phase() == Reassignment.Phase.QUEUED && !reassignment.isRebuild())
                         || (isIncoming && reassignment.phase() == Reassignment.Phase.ADDING)) {

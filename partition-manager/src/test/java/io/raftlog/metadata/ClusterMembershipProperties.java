@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import net.jqwik.api.Assume;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -318,12 +319,14 @@ class ClusterMembershipProperties {
     }
 
     @Property(tries = 1_000)
-    void aNodeWithAnotherDirectoryWaitsUntilNoGroupReliesOnTheOldOne(@ForAll long seed) {
+    void aNodeWithAnotherDirectoryIsAdmittedButNoneOfItsLostReplicasVotes(@ForAll long seed) {
         World world = new World(seed);
         for (int i = 0; i < STEPS; i++) {
             world.step();
         }
         int nodeId = world.image().nodes().firstKey();
+        // The removal of a leaving node may complete first.
+        Assume.that(world.image().membership().state(nodeId) != NodeState.LEAVING);
         UUID newDirectory = new UUID(9, 9);
         Command wiped = MetadataFixture.registration(nodeId, newDirectory, 9400 + nodeId, 9500 + nodeId);
 
@@ -331,7 +334,18 @@ class ClusterMembershipProperties {
         for (int i = 0; i < 1_000 && !isDone(world.metadata.accept(wiped)); i++) {
             if (lost.isEmpty()
                     && world.image().node(nodeId).orElseThrow().directoryId().equals(newDirectory)) {
+                // No replica counts as new, so the start gate quarantines each. A single replica cannot be rebuilt,
+                // and one whose partition has another change in progress is rebuilt when its node reports the
+                // quarantine.
+                assertThat(world.image().membership().blankOn(nodeId)).isEmpty();
                 lost = Optional.of(world.heldBy(nodeId));
+                lost.get()
+                        .removeIf(partition -> world.image().replicas(partition).size() == 1
+                                || world.image()
+                                        .membership()
+                                        .reassignment(partition)
+                                        .filter(step -> !step.isRebuild() || !step.involves(nodeId))
+                                        .isPresent());
             }
             world.metadata.accept(Commands.metadataReplicaRemoved(nodeId));
             world.metadata.plan();

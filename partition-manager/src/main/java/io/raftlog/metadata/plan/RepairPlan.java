@@ -81,7 +81,7 @@ public record RepairPlan(List<PlannedMove> moves, List<PartitionId> stranded) {
                 PartitionId id = topic.partitionId(number);
                 boolean free = membership
                         .reassignment(id)
-                        .map(step -> isReplaced(step, inputs) || membership.waitsForLostNode(step))
+                        .map(step -> isReplaced(step, inputs) || isBlocked(step, membership, inputs))
                         .orElse(true);
                 if (free && !inputs.lacksMajority(replicas)) {
                     due.add(id);
@@ -94,6 +94,12 @@ public record RepairPlan(List<PlannedMove> moves, List<PartitionId> stranded) {
     /** Whether a queued move gives way, because it repairs nothing or because its receiver cannot take it. */
     private static boolean isReplaced(Reassignment step, PlanInputs inputs) {
         return step.yieldsToRepair() && (!step.reason().isRepair() || !inputs.mayReceive(step));
+    }
+
+    /** Whether a rebuild needs the vote of a lost node. A leaving node that responds still votes. */
+    private static boolean isBlocked(Reassignment step, ClusterMembership membership, PlanInputs inputs) {
+        return membership.waitsForLostNode(step)
+                && step.target().stream().filter(step::needsVoteOf).anyMatch(inputs.silent()::contains);
     }
 
     private static Optional<PlannedMove> replenish(Partition partition, Layout layout, MetadataImage image) {
