@@ -53,6 +53,14 @@ enum Explanation {
             "",
             "",
             Cause.FLIPPED_BIT),
+    /** A sector failed after a fetch had prefetched it. The client reconnects, and its next fetch reports the damage. */
+    DAMAGE_FOUND_BY_SENDING(
+            "io.raftlog.broker.listener.kafka.KafkaConnection",
+            "cannot serialize a \\S+ response .*",
+            "",
+            ".*java\\.io\\.IOException: Input/output error",
+            Cause.FLIPPED_BIT),
+
     /** The log cleaner found the flipped bit before the scrubber did, and refused to rewrite the damaged batch. */
     DAMAGE_FOUND_BY_COMPACTION(
             "io.raftlog.broker.storage.CompactionScheduler",

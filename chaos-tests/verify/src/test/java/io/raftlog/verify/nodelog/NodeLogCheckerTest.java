@@ -95,6 +95,12 @@ class NodeLogCheckerTest {
             org.apache.kafka.common.errors.InvalidTxnStateException: The producer attempted a transactional operation in an \
             invalid state.
             """),
+            entry(Explanation.DAMAGE_FOUND_BY_SENDING, """
+            2026-11-21T03:41:40.672Z ERROR [raftlog-kafka-4-1] i.r.b.l.kafka.KafkaConnection: cannot serialize a FETCH response \
+            of version 18; closing the connection of client consumer-66
+            java.io.UncheckedIOException: /n/00000000000000000000.log at byte 422017: cannot be read: Input/output error
+            Caused by: java.io.IOException: Input/output error
+            """),
             entry(Explanation.STALE_DIRECTORY, """
             2026-11-21T03:41:40.672Z ERROR [raftlog-rollback-guard] i.raftlog.raft.gate.StartGate: Raft group verify/1 is \
             quarantined: node 3 remembers a later state of the data directory, so this is an older copy
