@@ -70,7 +70,7 @@ class SeededReplicaTest {
     void aReturningReplicaFetchesOnlyWhatItMissed() throws Exception {
         appendLarge(10);
         int lagging = stopFollowerAndPurge();
-        long missed = logBytes(cluster.awaitLeader()).length - logBytes(lagging).length;
+        int missed = logBytes(cluster.awaitLeader()).length - logBytes(lagging).length;
 
         cluster.start(lagging);
 

@@ -309,9 +309,8 @@ public final class ProduceHandler {
             return validateAndAppend(sender, List.of(bytes), LocalPartition::append, Origin.PRODUCER, order)
                     .get(0);
         }
-        // Only a leader asks the gate. A node that has lost its leadership may also have stale metadata, and the gate's
-        // refusal
-        // would make the producer abort, instead of retrying at the new leader.
+        // Only a leader asks the gate. A node that has lost its leadership may also have stale metadata, and the
+        // gate's refusal would make the producer abort, instead of retrying at the new leader.
         PartitionId id = sender.partition();
         if (!leads(id)) {
             return notLeader(id);

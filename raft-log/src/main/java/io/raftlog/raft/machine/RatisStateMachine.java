@@ -89,6 +89,8 @@ public class RatisStateMachine extends BaseStateMachine
     private volatile @Nullable GroupCheckpoints checkpoints;
     /** Null until the group is initialized, as is {@link #log}. */
     private volatile @Nullable VoteFile votes;
+
+    private volatile boolean savingVote;
     /** The last term in which this replica was elected; -1 if it never was. */
     private volatile long electedTerm = -1;
     /**
@@ -187,7 +189,17 @@ public class RatisStateMachine extends BaseStateMachine
 
     @Override
     public final void saveVote(Vote vote) {
-        orHalt("making a vote durable", () -> Objects.requireNonNull(votes).save(vote));
+        savingVote = true;
+        try {
+            orHalt("making a vote durable", () -> Objects.requireNonNull(votes).save(vote));
+        } finally {
+            savingVote = false;
+        }
+    }
+
+    @Override
+    public final boolean isSavingVote() {
+        return savingVote;
     }
 
     /** Called by the apply thread for a configuration entry. Each leader begins its term with such an entry. */

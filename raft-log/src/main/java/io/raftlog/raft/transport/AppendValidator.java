@@ -12,4 +12,9 @@ public interface AppendValidator {
      * @throws InvalidMessageException if the replica could not write or apply an entry
      */
     void validate(AppendEntriesRequestProto request) throws IOException;
+
+    /** Whether the replica is forcing a new term or vote. Ratis holds its lock meanwhile, so an append would wait for the disk. */
+    default boolean isSavingVote() {
+        return false;
+    }
 }

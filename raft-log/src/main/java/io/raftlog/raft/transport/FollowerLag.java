@@ -46,7 +46,7 @@ final class FollowerLag {
             timely &= inTime;
         } else {
             // The first target only stands for an unknown position, so reaching it shows nothing.
-            timely = behind && target > 0 ? inTime : timely;
+            timely = (behind && target > 0) ? inTime : timely;
             behind = true;
             target = commitIndex;
             sinceNanos = nowNanos;

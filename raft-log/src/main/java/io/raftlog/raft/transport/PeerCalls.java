@@ -213,8 +213,10 @@ final class PeerCalls implements PeerListener.Handshakes {
         DivisionInfo replica = admit(caller, append.getServerRequest());
         RaftMessages.check(append, replica.getCurrentTerm());
         RaftGroupId group = groupOf(append.getServerRequest());
-        boolean inline =
-                (replica.isFollower() || replica.isListener()) && replica.getCurrentTerm() == append.getLeaderTerm();
+        boolean inline = (replica.isFollower() || replica.isListener())
+                && replica.getCurrentTerm() == append.getLeaderTerm()
+                && !(server.getDivision(group).getStateMachine() instanceof AppendValidator machine
+                        && machine.isSavingVote());
         return inline
                 ? queues.runOrEnqueue(group, () -> appendNow(group, append))
                 : queues.add(group, () -> appendNow(group, append));

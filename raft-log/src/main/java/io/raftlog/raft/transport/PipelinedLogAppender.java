@@ -58,6 +58,12 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private final FollowerLag lag;
     private volatile boolean inSync;
 
+    /**
+     * The higher term that the follower has reported, or 0. The sending thread handles it, because that needs a lock that may wait
+     * for the disk, and the thread that reads the replies serves all groups.
+     */
+    private final AtomicLong followerTerm = new AtomicLong();
+
     /** Whether the follower had no disk space for the last committed entries. */
     private volatile boolean refusedForSpace;
     /** Whether the last attempt to reserve append budget failed. Confined to the sending thread. */
@@ -140,6 +146,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     private void sendWhileRunning() throws IOException, InterruptedException {
         while (isRunning()) {
+            if (followerTerm.get() != 0) {
+                onFollowerTerm(followerTerm.getAndSet(0));
+            }
             updateInSync();
             if (shouldSendAppendEntries() && !isPaused()) {
                 IOException refusal = getServerRpc().refusal(getFollowerId());
@@ -388,7 +397,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             case SUCCESS -> succeeded(requestRun, previousIndex, reply);
             case NOT_LEADER -> {
                 LOG.info("{} refused an append: it is in term {}", getFollower().getName(), reply.getTerm());
-                onFollowerTerm(reply.getTerm());
+                followerTerm.set(reply.getTerm());
+                work.signal();
             }
             case INCONSISTENCY ->
                 window.end(
@@ -406,8 +416,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private void succeeded(long requestRun, long previousIndex, AppendEntriesReplyProto reply) {
         window.accepted(requestRun, reply.getServerReply().getCallId());
         // The reply to a heartbeat has no match index. But the logs match up to the previous entry, and a follower
-        // commits only
-        // what it has flushed. Otherwise a lost reply would make the follower of an idle group seem to lag forever.
+        // commits only what it has flushed. Otherwise a lost reply would make the follower of an idle group seem to
+        // lag forever.
         long matchIndex = Math.max(reply.getMatchIndex(), Math.min(previousIndex, reply.getFollowerCommit()));
         if (getFollower().updateMatchIndex(matchIndex)) {
             refusedForSpace = false;

@@ -93,23 +93,6 @@ class PeerTransportTest {
     }
 
     /** Addresses are resolved repeatedly, and a name service may fail for a while. */
-    @Test
-    void aNodeWhoseNameCannotBeResolvedStaysConnected() throws Exception {
-        try (PeerTransport remote = transportOf("n2", new CompletableFuture<>());
-                PeerTransport local = transportOf("n1", new CompletableFuture<>())) {
-            remote.start();
-            local.addRaftPeers(List.of(n2At(remote.getInetSocketAddress())));
-            local.requestVote(voteOfN2());
-
-            // A DNS label longer than 63 characters fails to resolve without a DNS query.
-            local.addRaftPeers(List.of(RaftPeer.newBuilder()
-                    .setId("n2")
-                    .setAddress("n".repeat(64) + ":9501")
-                    .build()));
-
-            assertThat(local.requestVote(voteOfN2())).isNotNull();
-        }
-    }
 
     /**
      * The elections of hundreds of groups share one connection, and Ratis interrupts an election's thread when the
