@@ -210,6 +210,16 @@ class ScenarioTest {
                 fault(FaultKind.BAD_SECTOR, 2));
     }
 
+    @LongRunning("about a minute")
+    @Test
+    void kafkaClientsLeaveACoordinatorThatIsCutOffFromTheOtherNodes() throws Exception {
+        assertValid(
+                LAYOUT,
+                cluster -> Testbed.of(cluster, SEED),
+                cluster -> new KafkaLibrary(cluster.kafkaServers(), "consumer"),
+                fault(FaultKind.CUT, FaultTarget.METADATA_LEADER, 10));
+    }
+
     private static void assumeAvailable(FaultKind... kinds) {
         for (FaultKind kind : kinds) {
             assumeTrue(kind.unavailable().isEmpty(), () -> kind.label() + ": " + kind.unavailable());

@@ -101,6 +101,17 @@ public final class LeaderHandler {
                 .toList();
     }
 
+    /** The node that coordinates groups and Kafka's transactions; 0 if unknown. */
+    public int coordinatorId() {
+        int leader = metadata.leaderId();
+        return leader == 0 ? liveness.metadataLeader() : leader;
+    }
+
+    /** See {@link Liveness#isIsolated}. */
+    public boolean isIsolated() {
+        return liveness.isIsolated();
+    }
+
     /** See {@link Liveness#kafkaAddress}. */
     public Optional<NodeAddress> kafkaAddress(int node, String listener) {
         return liveness.kafkaAddress(node, listener);

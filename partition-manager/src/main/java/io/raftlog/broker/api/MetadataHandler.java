@@ -109,11 +109,6 @@ public final class MetadataHandler {
         return metadata.leaderId();
     }
 
-    /** The node that coordinates groups and Kafka's transactions; 0 if unknown. */
-    public int coordinatorId() {
-        return leaderId();
-    }
-
     public Map<String, String> topicDefaults() {
         return topicDefaults;
     }

@@ -147,6 +147,19 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         return suspects.contains(node);
     }
 
+    /** Whether this node suspects most others. It cannot tell then whether they are down or it is cut off from them. */
+    public boolean isIsolated() {
+        return 2 * suspects.size() > peers.size();
+    }
+
+    /** The other node that leads the metadata group, according to its heartbeats; 0 if none does. */
+    public int metadataLeader() {
+        return heard().stream()
+                .filter(node -> conditionOf(node).leadsMetadata())
+                .findAny()
+                .orElse(0);
+    }
+
     /**
      * Whether a node may become a leader: it is not suspected, and its last heartbeat does not decline that.
      */
@@ -195,11 +208,12 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     }
 
     /**
-     * Returns the advertised address of another node's Kafka listener; empty if the node is suspected or has no such
-     * listener.
+     * Returns the advertised address of another node's Kafka listener; empty if the node is suspected or has no such listener.
+     * An {@linkplain #isIsolated isolated} node names its suspects too, because a client forgets every broker that a
+     * response omits.
      */
     public Optional<NodeAddress> kafkaAddress(int node, String listener) {
-        return suspects(node)
+        return suspects(node) && !isIsolated()
                 ? Optional.empty()
                 : Optional.ofNullable(lastBeats.get(node))
                         .map(beat -> beat.kafkaAddresses().get(listener));

@@ -90,10 +90,13 @@ final class GroupRequests {
     }
 
     void serveIn(KafkaApis apis) {
-        apis.<FindCoordinatorRequest>serve(
+        apis.<FindCoordinatorRequest, FindCoordinatorResponseData>serve(
                 ApiKeys.FIND_COORDINATOR,
                 (context, request) -> CompletableFuture.completedFuture(
-                        coordinators(request.data(), request.version(), backend.access(context))));
+                        coordinators(request.data(), request.version(), backend.access(context))),
+                response -> backend.lookupReply(
+                        response,
+                        backend.broker(backend.leaders().coordinatorId()).isEmpty()));
         apis.<JoinGroupRequest>serve(
                 ApiKeys.JOIN_GROUP,
                 (context, request) -> classic.join(context, request.data())
@@ -178,7 +181,7 @@ final class GroupRequests {
         if (denied.isFailure()) {
             return response.setErrorCode(denied.error().code()).setErrorMessage(denied.message());
         }
-        Optional<Broker> coordinator = backend.broker(backend.metadata().coordinatorId());
+        Optional<Broker> coordinator = backend.broker(backend.leaders().coordinatorId());
         if (coordinator.isEmpty()) {
             return response.setErrorCode(Errors.COORDINATOR_NOT_AVAILABLE.code())
                     .setErrorMessage("the leader of the metadata group is unknown");

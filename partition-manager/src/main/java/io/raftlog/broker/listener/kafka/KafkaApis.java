@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
@@ -60,11 +61,19 @@ final class KafkaApis {
     /** @param handler returns the response message for a request with this API key */
     <Q extends AbstractRequest> void serve(
             ApiKeys key, BiFunction<RequestContext, Q, CompletableFuture<? extends ApiMessage>> handler) {
+        this.<Q, ApiMessage>serve(key, handler, Reply::of);
+    }
+
+    /** @param reply turns the handler's response into a reply */
+    <Q extends AbstractRequest, R extends ApiMessage> void serve(
+            ApiKeys key,
+            BiFunction<RequestContext, Q, CompletableFuture<? extends R>> handler,
+            Function<R, Reply> reply) {
         KafkaEndpoint endpoint = new KafkaEndpoint(key) {
             @Override
             @SuppressWarnings("unchecked") // Kafka's parser chooses the request's class by the same key.
             public CompletableFuture<Reply> handle(Caller caller, KafkaRequest request) {
-                return Futures.mapCancellable(handler.apply(request.context(), (Q) request.body()), Reply::of);
+                return Futures.mapCancellable(handler.apply(request.context(), (Q) request.body()), reply::apply);
             }
         };
         register(key, () -> endpoint);

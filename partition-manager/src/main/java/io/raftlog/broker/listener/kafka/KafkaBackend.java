@@ -19,6 +19,7 @@ import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.RequestContext;
 import org.jspecify.annotations.Nullable;
@@ -133,6 +134,14 @@ public record KafkaBackend(
                 leaders.inSyncReplicas(topic, partition),
                 leaders.offlineReplicas(topic, partition),
                 leaders.find(topic.partitionId(partition)));
+    }
+
+    /**
+     * The reply to a lookup of leaders or of a coordinator. Kafka's clients repeat a lookup on a connection that they have, so
+     * an isolated node that found nothing closes it. The client then asks another node, which may be with the majority.
+     */
+    Reply lookupReply(ApiMessage response, boolean foundNothing) {
+        return foundNothing && leaders.isIsolated() ? Reply.of(response).thenClose() : Reply.of(response);
     }
 
     /** The nodes that have this listener and are not suspected to be dead, ordered by id. */

@@ -57,11 +57,21 @@ final class MetadataRequests {
     }
 
     void serveIn(KafkaApis apis) {
-        apis.<MetadataRequest>serve(ApiKeys.METADATA, (context, request) -> metadata(backend.access(context), request));
+        apis.<MetadataRequest, MetadataResponseData>serve(
+                ApiKeys.METADATA,
+                (context, request) -> metadata(backend.access(context), request),
+                response -> backend.lookupReply(response, namesNoLeader(response)));
         apis.<DescribeClusterRequest>serve(
                 ApiKeys.DESCRIBE_CLUSTER,
                 (context, request) ->
                         CompletableFuture.completedFuture(cluster(request.data(), backend.access(context))));
+    }
+
+    private static boolean namesNoLeader(MetadataResponseData response) {
+        return !response.topics().isEmpty()
+                && response.topics().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .allMatch(partition -> partition.leaderId() == Layout.NO_NODE);
     }
 
     private CompletableFuture<MetadataResponseData> metadata(RequestAccess access, MetadataRequest request) {

@@ -125,7 +125,7 @@ final class TransactionListRequests {
     /** Clients query all nodes and merge the responses, so only the coordinator lists transactions. */
     private ListTransactionsResponseData list(ListTransactionsRequestData request, RequestAccess access) {
         var response = new ListTransactionsResponseData();
-        if (backend.metadata().coordinatorId() != backend.nodeId()) {
+        if (backend.leaders().coordinatorId() != backend.nodeId()) {
             return response;
         }
         response.setUnknownStateFilters(request.stateFilters().stream()
