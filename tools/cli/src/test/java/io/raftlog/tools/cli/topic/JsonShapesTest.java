@@ -167,8 +167,8 @@ class JsonShapesTest {
                                 + "\"createdAt\":\"2026-12-21T22:57:39.125Z\",\"acknowledgedOn\":2,\"records\":null,\"sizeBytes\":null,\"partitions\":["
                                 + "{\"partition\":0,\"leader\":2,\"leaderEpoch\":5,\"replicas\":[2,1,3],\"firstOffset\":10,"
                                 + "\"nextOffset\":110,\"sizeBytes\":69000000,\"followers\":["
-                                + "{\"nodeId\":1,\"entriesBehind\":0,\"lastContactMs\":40},"
-                                + "{\"nodeId\":3,\"entriesBehind\":1204,\"lastContactMs\":3100}],"
+                                + "{\"nodeId\":1,\"entriesBehind\":0,\"lastContactMs\":40,\"inSync\":true},"
+                                + "{\"nodeId\":3,\"entriesBehind\":1204,\"lastContactMs\":3100,\"inSync\":false}],"
                                 + "\"state\":\"3 behind by 1,204 entries\"},"
                                 + "{\"partition\":1,\"leader\":null,\"leaderEpoch\":0,\"replicas\":[3,2,1],\"firstOffset\":null,"
                                 + "\"nextOffset\":null,\"sizeBytes\":null,\"followers\":[],\"state\":\"no leader\"}],\"futureRecords\":[]}");
