@@ -97,7 +97,7 @@ final class KafkaPermissions {
                 ApiKeys.STREAMS_GROUP_DESCRIBE,
                 ApiKeys.DELETE_GROUPS);
 
-        // Transactions
+        // Transactions. A node with old or no metadata would respond with errors that are fatal for a producer.
         add(
                 ApiKeys.INIT_PRODUCER_ID,
                 Errors.COORDINATOR_LOAD_IN_PROGRESS,
@@ -107,15 +107,21 @@ final class KafkaPermissions {
         // Only Kafka's brokers send a list of transactions, and the handler refuses it.
         add(
                 ApiKeys.ADD_PARTITIONS_TO_TXN,
+                Errors.COORDINATOR_NOT_AVAILABLE,
                 (AddPartitionsToTxnRequestData request) ->
                         request.transactions().isEmpty() ? writes(request.v3AndBelowTransactionalId()) : List.of());
         add(
                 ApiKeys.ADD_OFFSETS_TO_TXN,
+                Errors.COORDINATOR_NOT_AVAILABLE,
                 (AddOffsetsToTxnRequestData request) -> commits(request.transactionalId(), request.groupId()));
         add(
                 ApiKeys.TXN_OFFSET_COMMIT,
+                Errors.COORDINATOR_NOT_AVAILABLE,
                 (TxnOffsetCommitRequestData request) -> commits(request.transactionalId(), request.groupId()));
-        add(ApiKeys.END_TXN, (EndTxnRequestData request) -> writes(request.transactionalId()));
+        add(
+                ApiKeys.END_TXN,
+                Errors.COORDINATOR_NOT_AVAILABLE,
+                (EndTxnRequestData request) -> writes(request.transactionalId()));
         byEntry(Errors.NONE, ApiKeys.DESCRIBE_TRANSACTIONS, ApiKeys.LIST_TRANSACTIONS);
 
         // Cluster administration

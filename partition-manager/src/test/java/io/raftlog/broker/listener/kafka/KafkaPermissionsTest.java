@@ -48,6 +48,10 @@ class KafkaPermissionsTest {
             DeleteRecords: NOT_LEADER_OR_FOLLOWER
             InitProducerId: COORDINATOR_LOAD_IN_PROGRESS
             OffsetForLeaderEpoch: NOT_LEADER_OR_FOLLOWER
+            AddPartitionsToTxn: COORDINATOR_NOT_AVAILABLE
+            AddOffsetsToTxn: COORDINATOR_NOT_AVAILABLE
+            EndTxn: COORDINATOR_NOT_AVAILABLE
+            TxnOffsetCommit: COORDINATOR_NOT_AVAILABLE
             CreateAcls: NOT_CONTROLLER
             DeleteAcls: NOT_CONTROLLER
             CreatePartitions: NOT_CONTROLLER
