@@ -73,7 +73,7 @@ final class KafkaApis {
             @Override
             @SuppressWarnings("unchecked") // Kafka's parser chooses the request's class by the same key.
             public CompletableFuture<Reply> handle(Caller caller, KafkaRequest request) {
-                return Futures.mapCancellable(handler.apply(request.context(), (Q) request.body()), reply::apply);
+                return Futures.mapCancellable(handler.apply(request.context(), (Q) request.body()), reply);
             }
         };
         register(key, () -> endpoint);
