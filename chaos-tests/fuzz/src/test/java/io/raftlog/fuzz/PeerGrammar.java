@@ -18,6 +18,7 @@ import io.raftlog.metadata.v1.SurveyRequest;
 import io.raftlog.metadata.v1.VoterQuery;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.peer.v1.AnnounceEpoch;
+import io.raftlog.peer.v1.BacklogRequest;
 import io.raftlog.peer.v1.LeaderQuery;
 import io.raftlog.peer.v1.Ping;
 import io.raftlog.peer.v1.ReadLeaseRequest;
@@ -96,6 +97,7 @@ final class PeerGrammar {
         templates.add(call("metadata-voters", VoterQuery.getDescriptor()));
         templates.add(call("node-report", Empty.getDescriptor()));
         templates.add(call("directory-epochs", AnnounceEpoch.getDescriptor()));
+        templates.add(call("backlog", BacklogRequest.getDescriptor()));
         return templates;
     }
 
