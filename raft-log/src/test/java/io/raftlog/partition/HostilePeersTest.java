@@ -28,6 +28,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +61,8 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Sends forged messages to a real replica of a partition on node 3. The other nodes have no replica, and the test only
@@ -156,6 +159,29 @@ class HostilePeersTest {
         Objects.requireNonNull(hosts.remove(VICTIM)).close();
         assertThat(node(VICTIM).quarantined()).isEmpty();
         assertThat(node(VICTIM).status(GROUP).orElseThrow().term()).isLessThan(2 * TERM);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {LEADER, SUCCESSOR})
+    void aDelayedSnapshotRequestDoesNotRestoreEarlierVoters(int changer) throws Exception {
+        node(VICTIM).addGroup(GROUP, members);
+        assertAccepted(firstAppend(LEADER));
+        await().until(() -> node(VICTIM).status(GROUP).orElseThrow().commitIndex() == 0);
+        long term = changer == LEADER ? TERM : TERM + 1;
+        List<RaftPeerProto> more = new ArrayList<>(peers());
+        more.add(peer("n9", "127.0.0.1:1"));
+        assertAccepted(
+                append(changer, 0, configuration(1, more).setTerm(term))
+                        .setLeaderTerm(term)
+                        .setLeaderCommit(0),
+                changer);
+
+        var delayed = install(LEADER)
+                .setLastRaftConfigurationLogEntryProto(configuration(0, peers()).clearTerm());
+        await().ignoreExceptions()
+                .until(() -> rpc(LEADER).installSnapshot(delayed.build()).hasServerReply());
+
+        assertThat(node(VICTIM).recovery().state(GROUP).orElseThrow().voters()).contains(9);
     }
 
     /** The group's first leader was deposed before its first entry reached a majority. */

@@ -29,6 +29,7 @@ import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.thirdparty.com.google.common.collect.MapMaker;
 import org.apache.ratis.thirdparty.com.google.common.util.concurrent.MoreExecutors;
@@ -319,26 +320,43 @@ final class PeerCalls implements PeerListener.Handshakes {
     }
 
     /**
-     * Removes the configuration from a request in two cases that Ratis 3.3.0 mishandles.
+     * Removes the configuration from a request in three cases that Ratis 3.3.0 mishandles.
      *
      * <ul>
      *   <li>This node already has the configuration. Ratis would clear it briefly. An election that started in that
      *       window would conclude that this node is not a member, and close the group.
      *   <li>The configuration removes the leader. Ratis would throw halfway, and then refuse all appends until the next
      *       restart. This node receives the configuration, or its successor, with later entries or notifications.
+     *   <li>The request was delayed, and its configuration is obsolete. Ratis would drop the newer ones, even while it
+     *       refuses the sender, and then count the wrong quorum.
      * </ul>
      */
     private InstallSnapshotRequestProto withoutHarmfulConfiguration(InstallSnapshotRequestProto request)
             throws IOException {
-        RaftConfiguration known =
-                server.getDivision(groupOf(request.getServerRequest())).getRaftConf();
+        RaftServer.Division replica = server.getDivision(groupOf(request.getServerRequest()));
+        RaftConfiguration known = replica.getRaftConf();
         LogEntryProto sent = request.getLastRaftConfigurationLogEntryProto();
         ByteString leader = request.getServerRequest().getRequestorId();
         return sent.equals(LogProtoUtils.toLogEntryProto(known, null, known.getLogEntryIndex()))
                         || sent.getConfigurationEntry().getPeersList().stream()
                                 .noneMatch(peer -> peer.getId().equals(leader))
+                        || isDelayed(request, replica)
                 ? request.toBuilder().clearLastRaftConfigurationLogEntryProto().build()
                 : request;
+    }
+
+    /** Only a later leader may replace a configuration with one of a lower index, and only if that is uncommitted. */
+    private static boolean isDelayed(InstallSnapshotRequestProto request, RaftServer.Division replica) {
+        if (request.getLeaderTerm() < replica.getInfo().getCurrentTerm()) {
+            return true;
+        }
+        long known = replica.getRaftConf().getLogEntryIndex();
+        if (request.getLastRaftConfigurationLogEntryProto().getIndex() >= known) {
+            return false;
+        }
+        TermIndex entry = replica.getRaftLog().getTermIndex(known);
+        return known <= replica.getRaftLog().getLastCommittedIndex()
+                || (entry != null && entry.getTerm() == request.getLeaderTerm());
     }
 
     private static CompletableFuture<Frame.Payload> reply(CompletableFuture<? extends MessageLite> reply) {

@@ -31,4 +31,10 @@ class RaftSettingsTest {
         assertThat(RaftServerConfigKeys.Log.Appender.installSnapshotEnabled(properties))
                 .isFalse();
     }
+
+    @Test
+    void aFollowerWritesEveryEntryThatItAcknowledges() {
+        assertThat(RaftServerConfigKeys.Log.appendEntriesComposeEnabled(properties))
+                .isFalse();
+    }
 }
