@@ -19,6 +19,9 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.Map;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -84,5 +87,20 @@ class UnreadyNodeTest {
                 .findFirst()
                 .orElseThrow()
                 .getPartition();
+    }
+
+    @Test
+    void itSendsATransactionalProducerToAnotherCoordinator() throws Exception {
+        try (var nodes = new TestCluster(folder, 3).withKafka();
+                var client = new RawKafkaClient(nodes.launch(1).kafkaAddress().orElseThrow())) {
+            var request = new InitProducerIdRequestData().setTransactionTimeoutMs(1_000);
+
+            assertThat(client.call(ApiKeys.INIT_PRODUCER_ID, (short) 4, request.setTransactionalId("billing"))
+                            .errorCounts())
+                    .containsOnlyKeys(Errors.COORDINATOR_NOT_AVAILABLE);
+            assertThat(client.call(ApiKeys.INIT_PRODUCER_ID, (short) 4, request.setTransactionalId(null))
+                            .errorCounts())
+                    .containsOnlyKeys(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+        }
     }
 }

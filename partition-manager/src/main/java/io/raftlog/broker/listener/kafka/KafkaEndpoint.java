@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -74,10 +75,17 @@ abstract class KafkaEndpoint implements Endpoint<KafkaRequest, Reply> {
     CompletableFuture<Reply> notReady(KafkaRequest request, Refusal refusal) {
         // A request that needs no ready node gets here only in place of a denial.
         Errors error = requiresReadyNode()
-                ? rule.notReady()
+                ? notReadyError(request)
                 : KafkaErrors.retriableInPlaceOf(
                         KafkaErrors.ofDenied(permissions(request).get(0)));
         return errorReply(request, error, refusal);
+    }
+
+    /** A transactional producer must look for another coordinator. A producer without one can only retry. */
+    private Errors notReadyError(KafkaRequest request) {
+        return request.body().data() instanceof InitProducerIdRequestData init && init.transactionalId() != null
+                ? Errors.COORDINATOR_NOT_AVAILABLE
+                : rule.notReady();
     }
 
     private static CompletableFuture<Reply> errorReply(KafkaRequest request, Errors error, Refusal refusal) {
