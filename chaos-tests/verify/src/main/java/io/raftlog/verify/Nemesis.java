@@ -41,8 +41,6 @@ final class Nemesis {
     /** In a healthy cluster every replica has the records that were acknowledged this long ago. */
     private static final Duration MAX_HEALTHY_LAG = Duration.ofSeconds(8);
 
-    private static final Duration LARGE_VALUES_PERIOD = Duration.ofMillis(300);
-
     /** The time that the other nodes get to start, and to elect leaders if they wrongly can. */
     private static final Duration LAST_COPY_DELAY = Duration.ofSeconds(25);
 
@@ -151,13 +149,13 @@ final class Nemesis {
         List<Injection> all = new ArrayList<>(List.of(first));
         Optional<Injection> lastCopy = Optional.empty();
         if (overlap.scope() == Overlap.Scope.LAST_COPY) {
-            counters.largeValues(true);
-            sleep(LARGE_VALUES_PERIOD);
+            counters.lastBatches().send();
             lastCopy = Optional.of(begin("and ", new Kill(others.get(1)), false));
-            counters.largeValues(false);
+
             all.add(lastCopy.get());
         }
         Injection second = begin("and ", secondFault, false);
+        counters.lastBatches().resume();
         all.add(second);
         lasting.add(overlap.outlasts() ? lasting.size() : 0, second);
         for (Injection fault : lasting) {

@@ -5,6 +5,7 @@ import io.raftlog.history.Details;
 import io.raftlog.history.EventPayload;
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -81,17 +82,25 @@ final class ProducerWorkload implements WorkloadClient {
     }
 
     private void send(RecordSender sender, long process, long program) {
-        var partition = new TopicPartition(plan.topic(), random.nextInt(plan.partitions()));
+        LastBatches lastBatches = journal.counters().lastBatches();
+        Optional<LastBatches.Send> last = lastBatches.poll();
+        if (last.isEmpty() && lastBatches.isPaused()) {
+            idle.add(process);
+            return;
+        }
+        var partition = new TopicPartition(
+                plan.topic(), last.map(LastBatches.Send::partition).orElseGet(() -> random.nextInt(plan.partitions())));
         var checked = new CheckedValue(
                 CheckedValue.value(lane, counter++),
                 "k" + random.nextInt(KEYS),
-                random.nextInt(MAX_PADDING) + (journal.counters().largeValues() ? LARGE_PADDING : 0));
+                random.nextInt(MAX_PADDING) + (last.isPresent() ? LARGE_PADDING : 0));
         EventPayload request = Journal.sendRequest(partition, checked.value());
         Details details = Details.of("pid", (long) lane << 20 | producers).with("prog", program);
         journal.recorder().invoke(process, "send", request, details);
-        sender.send(partition, checked.keyBytes(), checked.encode())
-                .whenComplete((metadata, failure) ->
-                        onCompletion(process, partition, checked.value(), details, metadata, failure));
+        sender.send(partition, checked.keyBytes(), checked.encode()).whenComplete((metadata, failure) -> {
+            onCompletion(process, partition, checked.value(), details, metadata, failure);
+            last.ifPresent(send -> send.completed().countDown());
+        });
     }
 
     private void onCompletion(

@@ -30,12 +30,13 @@ final class WorkloadCounters {
     /** The number of acknowledged sends of each partition, at the first acknowledgement of each second. */
     private final ConcurrentSkipListMap<Long, long[]> acknowledgedBySecond = new ConcurrentSkipListMap<>();
 
-    private volatile boolean largeValues;
+    private final LastBatches lastBatches;
     private volatile long acknowledgedInRampUp;
 
     WorkloadCounters(int partitions, long beganNanos) {
         acknowledged = new AtomicLongArray(partitions);
         ackRate = new AckRate(beganNanos);
+        lastBatches = new LastBatches(partitions);
     }
 
     /** The counts of each workload, by its name. */
@@ -102,13 +103,8 @@ final class WorkloadCounters {
         return then == null ? 0 : then.getValue()[partition];
     }
 
-    /** Whether producers should send values that are too large for a node's journal to keep a copy. */
-    boolean largeValues() {
-        return largeValues;
-    }
-
-    void largeValues(boolean large) {
-        largeValues = large;
+    LastBatches lastBatches() {
+        return lastBatches;
     }
 
     long acknowledged(int partition) {
