@@ -220,6 +220,19 @@ class ScenarioTest {
                 fault(FaultKind.CUT, FaultTarget.METADATA_LEADER, 10));
     }
 
+    @LongRunning("about a minute")
+    @Test
+    void aLeaderIsKilledWhileDnsIsSilent() throws Exception {
+        assertValid(
+                LAYOUT,
+                cluster -> {
+                    Testbed testbed = Testbed.of(cluster, SEED);
+                    testbed.installHostNames();
+                    return testbed;
+                },
+                fault(FaultKind.DNS, 2));
+    }
+
     private static void assumeAvailable(FaultKind... kinds) {
         for (FaultKind kind : kinds) {
             assumeTrue(kind.unavailable().isEmpty(), () -> kind.label() + ": " + kind.unavailable());

@@ -30,6 +30,8 @@ public enum FaultKind {
     ONE_WAY("one-way"),
     /** Cuts the link between two nodes only. */
     LINK("link"),
+    /** Kills a node while name lookups hang. */
+    DNS("dns"),
     /** Delays every byte from and to a node. */
     SLOW("slow"),
     /** Cuts and restores the links of a node repeatedly. */

@@ -193,6 +193,16 @@ public final class Testbed implements AutoCloseable {
                 .collect(Collectors.toMap(NodeReport::id, node -> cluster.preloadOf(node.id()))));
     }
 
+    /** Makes the nodes reach each other by a host name, from their next start on. */
+    public void installHostNames() {
+        hostsFile().create();
+        network.route(cluster, HostsFile.NAME);
+    }
+
+    HostsFile hostsFile() {
+        return new HostsFile(cluster.hostsFile(), cables.host().orElse(LocalCluster.HOST));
+    }
+
     NodeClocks clocks() {
         return clocks;
     }
@@ -242,6 +252,7 @@ public final class Testbed implements AutoCloseable {
     public void healAll() {
         network.healAll();
         cables.plugAll();
+        hostsFile().unblock();
         clocks.reset();
         nodes().forEach(this::removeThrottle);
         nodes().forEach(this::removeSyscallFault);

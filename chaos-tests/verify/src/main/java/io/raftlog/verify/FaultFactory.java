@@ -25,6 +25,7 @@ import io.raftlog.fault.PowerCut;
 import io.raftlog.fault.PulledCable;
 import io.raftlog.fault.Restart;
 import io.raftlog.fault.RollingRestart;
+import io.raftlog.fault.SilentDns;
 import io.raftlog.fault.SlowDisk;
 import io.raftlog.fault.SlowLink;
 import io.raftlog.fault.Starvation;
@@ -71,6 +72,7 @@ final class FaultFactory {
                 new NetworkPartition(node, random.nextBoolean() ? Blocked.OUTBOUND : Blocked.INBOUND, cutState(random));
             case LINK ->
                 new BrokenLink(node, beginningWith(node, nodes).get(random.nextInt(1, nodes.size())), cutState(random));
+            case DNS -> new SilentDns(node);
             case SLOW -> new SlowLink(node, millis(random, MAX_DELAY_MS), millis(random, MAX_DELAY_MS));
             case FLAP ->
                 new FlappingLink(node, cutState(random), millis(random, MAX_FLAP_MS), millis(random, MAX_FLAP_MS));

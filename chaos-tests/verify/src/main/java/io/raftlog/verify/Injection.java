@@ -112,6 +112,7 @@ final class Injection {
                 fault.nodes().stream()
                         .allMatch(node -> testbed.cluster().node(node).state() == NodeState.STOPPED);
             case KILL,
+                    DNS,
                     PAUSE,
                     STARVE,
                     RESTART,

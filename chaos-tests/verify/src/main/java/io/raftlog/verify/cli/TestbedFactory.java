@@ -92,6 +92,9 @@ record TestbedFactory(
                 cluster.nodes().forEach(node -> cluster.run(node.id(), upgradeFrom));
                 testbed.setOtherVersion(old);
             });
+            if (kinds.contains(FaultKind.DNS)) {
+                testbed.installHostNames();
+            }
             if (needs(Requirement.CLOCKS)) {
                 testbed.installClocks();
             }

@@ -107,7 +107,7 @@ public final class VerifyCommand extends Subcommand {
             paramLabel = "KIND,..",
             description =
                     "The faults to inject: kill, pause, starve, restart, rolling, cut, one-way, link, slow, flap, reset,"
-                            + " half-close, bit-rot, truncate, wipe, rollback; fsync, bad-sector and slow-disk (need strace);"
+                            + " half-close, dns, bit-rot, truncate, wipe, rollback; fsync, bad-sector and slow-disk (need strace);"
                             + " disk-full, power and unplug (need root on Linux); clock (needs a C compiler);"
                             + " isolate-rack (needs three racks);"
                             + " move, node-gone and voter-gone (need four nodes); churn (creates and deletes topics during the whole run);"

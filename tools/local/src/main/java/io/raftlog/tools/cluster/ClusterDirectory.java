@@ -60,6 +60,10 @@ final class ClusterDirectory {
         return root.resolve("node-" + id);
     }
 
+    Path hostsFile() {
+        return root.resolve("hosts");
+    }
+
     Path data(int id) {
         return node(id).resolve("data");
     }
@@ -196,6 +200,7 @@ final class ClusterDirectory {
             for (Path file : new LocalConsole(root).files()) {
                 Files.deleteIfExists(file);
             }
+            Files.deleteIfExists(hostsFile());
             Files.deleteIfExists(root.resolve(LOCK_FILE));
             // The state file is deleted last, so that an interrupted deletion can be repeated.
             Files.deleteIfExists(root.resolve(STATE_FILE));

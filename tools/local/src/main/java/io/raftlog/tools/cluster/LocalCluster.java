@@ -242,6 +242,11 @@ public final class LocalCluster implements AutoCloseable {
         return new NodePreload(directory.node(id));
     }
 
+    /** A file in the format of {@code /etc/hosts}. If it exists at a node's start, the node reads it for each name lookup. */
+    public Path hostsFile() {
+        return directory.hostsFile();
+    }
+
     public NodeReport node(int id) {
         return report(directory.state(), directory.member(id));
     }

@@ -132,6 +132,9 @@ final class NodeProcess {
             command.add("--enable-native-access=ALL-UNNAMED");
         }
         command.add("-Draftlog.log.dir=" + directory.logs(node.id()));
+        if (Files.exists(directory.hostsFile())) {
+            command.addAll(List.of("-Djdk.net.hosts.file=" + directory.hostsFile(), "-Dsun.net.inetaddr.ttl=0"));
+        }
         String classPath = node.program()
                 .map(program -> NodeClassPath.of(Path.of(program)))
                 .orElseGet(NodeClassPath::ofThisBuild);

@@ -52,8 +52,7 @@ public final class ProxiedNetwork implements AutoCloseable {
                 cluster.nodes().stream().collect(Collectors.toMap(NodeReport::id, node -> List.of(node.raftAddress())));
         ProxiedNetwork network = between(addresses, host, seed);
         try {
-            network.nodes.forEach(
-                    node -> cluster.configure(node, Map.of("peer.routes", format(network.routesOf(node)))));
+            network.route(cluster, host);
             return network;
         } catch (RuntimeException e) {
             network.close();
@@ -61,9 +60,15 @@ public final class ProxiedNetwork implements AutoCloseable {
         }
     }
 
-    private static String format(PeerRoutes routes) {
+    /** Configures the nodes to dial the relays by this address or name of the machine, from their next start on. */
+    public void route(LocalCluster cluster, String host) {
+        nodes.forEach(node -> cluster.configure(node, Map.of("peer.routes", format(routesOf(node), host))));
+    }
+
+    private static String format(PeerRoutes routes, String host) {
         return routes.detours().entrySet().stream()
-                .map(detour -> detour.getKey() + "=" + detour.getValue())
+                .map(detour -> detour.getKey() + "="
+                        + new NodeAddress(host, detour.getValue().port()))
                 .sorted()
                 .collect(Collectors.joining(","));
     }
