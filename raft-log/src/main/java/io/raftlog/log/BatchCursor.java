@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.function.LongToIntFunction;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,8 @@ public final class BatchCursor {
 
     /** The size of the read buffer when whole batches are read. */
     static final int SCAN_WINDOW_BYTES = 512 * 1024;
+
+    private static final int EPOCH_POSITION = 12;
 
     /** The position of the CRC in a batch. The CRC covers the rest of the batch. */
     private static final int CRC_POSITION = 17;
@@ -159,6 +162,22 @@ public final class BatchCursor {
         if (!(streams ? streamedCrcMatches() : batch().crcMatches())) {
             throw new CorruptLogException(
                     path, position, "the batch at offset " + header().baseOffset() + " has a wrong CRC");
+        }
+    }
+
+    /** Throws if the current batch has records and a wrong leader epoch; see {@link PinnedLog#verify}. */
+    void requireEpoch(LongToIntFunction epochAt) throws IOException {
+        int expected = epochAt.applyAsInt(header().baseOffset());
+        int found = window.getInt(inWindow(position + EPOCH_POSITION, Integer.BYTES));
+        // An empty batch may span several epochs.
+        if (found != expected
+                && expected != RecordBatch.NO_LEADER_EPOCH
+                && header().sizeInBytes() > RecordBatch.HEADER_BYTES) {
+            throw new CorruptLogException(
+                    path,
+                    position,
+                    "the batch at offset " + header().baseOffset() + " has leader epoch " + found + " instead of "
+                            + expected);
         }
     }
 

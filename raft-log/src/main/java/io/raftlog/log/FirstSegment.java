@@ -36,8 +36,8 @@ final class FirstSegment {
     }
 
     /**
-     * Returns the stored base offset; empty if the file is missing or damaged. Without that offset, recovery cannot
-     * detect that the first segment is lost.
+     * Returns the stored base offset; empty if the file is missing or damaged. Without that offset, the log
+     * must reach back to the start offset of its checkpoint.
      */
     Optional<Long> read() throws IOException {
         try {

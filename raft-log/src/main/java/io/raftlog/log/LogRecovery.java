@@ -64,8 +64,8 @@ final class LogRecovery {
                 .sorted()
                 .toList();
         Optional<Long> first = firstSegment.read();
-        if (first.isPresent() && !bases.isEmpty()) {
-            requireFirst(first.get(), bases.get(0));
+        if ((first.isPresent() || durableBelow > 0) && !bases.isEmpty()) {
+            requireFirst(first.orElse(checkpointStartOffset), bases.get(0));
         }
         try {
             removeLeftovers(names, bases);

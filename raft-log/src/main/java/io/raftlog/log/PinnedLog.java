@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,27 +133,29 @@ public final class PinnedLog implements Closeable {
     }
 
     /**
-     * Scans the pinned log. Checks each batch against its CRC, and checks the index of aborted transactions against the
-     * abort markers.
+     * Scans the pinned log. Checks each batch against its CRC, and the indexes of times and aborted transactions
+     * against the batches.
+     * @param epochAt the leader epoch of the record at an offset, which the CRC does not cover; {@link
+     *     RecordBatch#NO_LEADER_EPOCH} if unknown
      *
      * @param throttle called before each batch is read; the scan ends once it returns false
      * @return whether the scan completed
-     * @throws CorruptLogException if a batch or the transaction index is damaged
+     * @throws CorruptLogException if a batch or an index is damaged
      */
-    public boolean verify(IoThrottle throttle) throws IOException {
-        return verifyFrom(0, throttle);
+    public boolean verify(LongToIntFunction epochAt, IoThrottle throttle) throws IOException {
+        return verifyFrom(0, epochAt, throttle);
     }
 
     /** Like {@link #verify}, for only the last segment with batches. */
-    public boolean verifyLastSegment(IoThrottle throttle) throws IOException {
+    public boolean verifyLastSegment(LongToIntFunction epochAt, IoThrottle throttle) throws IOException {
         int last = parts.size() - 1;
-        return verifyFrom(last > 0 && parts.get(last).sizeBytes() == 0 ? last - 1 : last, throttle);
+        return verifyFrom(last > 0 && parts.get(last).sizeBytes() == 0 ? last - 1 : last, epochAt, throttle);
     }
 
-    private boolean verifyFrom(int first, IoThrottle throttle) throws IOException {
+    private boolean verifyFrom(int first, LongToIntFunction epochAt, IoThrottle throttle) throws IOException {
         for (int i = first; i < segments.size(); i++) {
             if (parts.get(i).sizeBytes() > 0
-                    && !segments.get(i).verify(parts.get(i).sizeBytes(), throttle)) {
+                    && !segments.get(i).verify(parts.get(i).sizeBytes(), epochAt, throttle)) {
                 return false;
             }
         }

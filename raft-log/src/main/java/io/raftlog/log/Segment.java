@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.LongToIntFunction;
 
 /**
  * One log file with its indexes.
@@ -318,7 +319,7 @@ public final class Segment {
     }
 
     /** See {@link PinnedLog#verify}. The segment must have at least one batch below {@code limit}. */
-    boolean verify(int limit, IoThrottle throttle) throws IOException {
+    boolean verify(int limit, LongToIntFunction epochAt, IoThrottle throttle) throws IOException {
         BatchCursor cursor = scanFrom(baseOffset(), limit);
         TransactionIndex markers = new TransactionIndex();
         while (cursor.next()) {
@@ -326,17 +327,26 @@ public final class Segment {
                 return false;
             }
             cursor.requireCrc();
+            cursor.requireEpoch(epochAt);
+            if (cursor.header().maxTimestamp() > maxTimestamp()) {
+                throw damagedIndex(files.timeIndex(), 0, "timestamps");
+            }
             Optional.ofNullable(cursor.span().aborted()).ifPresent(markers::add);
         }
         long differsAt = indexes.transactions().mismatchBelow(cursor.nextOffset(), markers);
         if (differsAt >= 0) {
-            throw new CorruptLogException(
-                    files.transactionIndex(),
-                    differsAt,
-                    "does not match the markers in the log file; if no other replica is left, stop the node and delete "
-                            + files.offsetIndex().getFileName());
+            throw damagedIndex(files.transactionIndex(), differsAt, "markers");
         }
         return true;
+    }
+
+    private CorruptLogException damagedIndex(Path index, long position, String content) {
+        return new CorruptLogException(
+                index,
+                position,
+                "does not match the " + content
+                        + " in the log file; if no other replica is left, stop the node and delete "
+                        + files.offsetIndex().getFileName());
     }
 
     /** Computes a result from the batches that a cursor yields. The cursor starts at a batch boundary. */

@@ -217,13 +217,18 @@ public final class SegmentIndexes {
             times.truncateTo(offset);
         }
         transactions.truncateTo(offset);
-        maxTimestamp = times.lastTimestamp();
+        // Readers must never see less than the largest timestamp of the remaining batches.
+        long largest = times.lastTimestamp();
         maxTimestampOffset = times.lastOffset();
         bytesSinceEntry = position - offsets.lastPosition();
         BatchCursor cursor = tail.from(offsets.lastPosition());
         while (cursor.next()) {
-            noteTimestamp(cursor.span());
+            if (cursor.header().maxTimestamp() > largest) {
+                largest = cursor.header().maxTimestamp();
+                maxTimestampOffset = cursor.nextOffset() - 1;
+            }
         }
+        maxTimestamp = largest;
     }
 
     /** Opens a cursor over the segment, starting at the given position. */

@@ -3,6 +3,7 @@ package io.raftlog.partition;
 import io.raftlog.raft.EntryPosition;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,6 +79,11 @@ final class AppliedCommands {
 
     synchronized int epochAt(long offset, int leaderEpoch) {
         return state.epochAt(offset, leaderEpoch);
+    }
+
+    /** The leader epoch of each record that is applied now; see {@link EpochStart#byOffset}. */
+    synchronized LongToIntFunction epochsByOffset() {
+        return EpochStart.byOffset(state.epochs());
     }
 
     synchronized List<PartitionCheckpoint.Producer> producers() {

@@ -27,6 +27,8 @@ final class PartitionFiles implements ReplicaFiles {
     private final OpenFiles files;
     private final PartitionLog log;
 
+    private long lastTerm;
+
     PartitionFiles(OpenFiles files) {
         this.files = files;
         this.log = files.log();
@@ -57,10 +59,10 @@ final class PartitionFiles implements ReplicaFiles {
                             log.startOffset(),
                             log.endOffset()));
         }
-        return switch (depth) {
-            case EXTENT -> Optional.empty();
-            case CONTENT -> compare(append);
-        };
+        // An older copy of a segment may have valid batches that were truncated since. They begin where a term does.
+        boolean beginsTerm = append.term() != lastTerm;
+        lastTerm = append.term();
+        return depth == Depth.CONTENT || beginsTerm ? compare(append) : Optional.empty();
     }
 
     @Override
@@ -102,7 +104,7 @@ final class PartitionFiles implements ReplicaFiles {
             Iterator<RecordBatch> found = RecordBatches.in(bytes).iterator();
             long offset = append.baseOffset();
             for (BatchMeta expected : append.batches()) {
-                if (!found.hasNext() || !matches(expected, offset, found.next())) {
+                if (!found.hasNext() || !matches(expected, offset, append.term(), found.next())) {
                     throw new DamagedEntryException("the batch at offset " + offset + " of " + log.directory()
                             + " does not match its Raft entry");
                 }
@@ -114,7 +116,7 @@ final class PartitionFiles implements ReplicaFiles {
         }
     }
 
-    private static boolean matches(BatchMeta expected, long offset, RecordBatch found) {
-        return expected.describes(found, offset) && found.crcMatches();
+    private static boolean matches(BatchMeta expected, long offset, long term, RecordBatch found) {
+        return expected.describes(found, offset) && found.leaderEpoch() == (int) term && found.crcMatches();
     }
 }

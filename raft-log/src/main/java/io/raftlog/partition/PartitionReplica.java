@@ -510,10 +510,13 @@ public final class PartitionReplica implements LocalPartition {
      * @throws io.raftlog.log.disk.CorruptLogException if a batch is damaged
      */
     public void verify(IoThrottle throttle) throws IOException {
-        PartitionLog log = machine.log();
-        verified = log;
-        try (PinnedLog committed = log.pin(Math.min(machine.highWatermark().offset(), log.endOffset()))) {
-            committed.verify(throttle);
+        OpenFiles files = machine.openFiles();
+        verified = files.log();
+        long committedEnd = files.applied().nextOffset();
+        // A follower may apply an entry before it has replaced the batches of an earlier leader.
+        long end = Math.min(files.writes().writtenEnd(committedEnd), files.log().endOffset());
+        try (PinnedLog committed = files.log().pin(end)) {
+            committed.verify(files.applied().epochsByOffset(), throttle);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.partition;
 
+import io.raftlog.log.CheckpointedExtent;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.LogSplice;
 import io.raftlog.log.PartitionLog;
@@ -165,7 +166,7 @@ final class ReplicaSeed implements Closeable {
         if (origin.tailOffset() != 0) {
             // The installation reads this segment, and could not be undone.
             try (PinnedLog held = log.pin(heldOffset)) {
-                held.verifyLastSegment(bytes -> true);
+                held.verifyLastSegment(offset -> RecordBatch.NO_LEADER_EPOCH, bytes -> true);
             }
         }
     }
@@ -228,8 +229,9 @@ final class ReplicaSeed implements Closeable {
                     "ends with " + checkpoint.applied() + " and offset " + checkpoint.nextOffset()
                             + ", unlike the manifest, " + manifest.position() + " and " + manifest.endOffset());
         }
-        try (PartitionLog log = PartitionLog.open(received, settings, disk, checkpoint.extent())) {
-            long tailOffset = manifest.origin().tailOffset();
+        long tailOffset = manifest.origin().tailOffset();
+        var extent = new CheckpointedExtent(Math.max(tailOffset, checkpoint.logStartOffset()), checkpoint.nextOffset());
+        try (PartitionLog log = PartitionLog.open(received, settings, disk, extent)) {
             if (log.endOffset() != checkpoint.nextOffset()
                     || (tailOffset == 0
                             ? log.startOffset() > checkpoint.logStartOffset()
@@ -241,7 +243,7 @@ final class ReplicaSeed implements Closeable {
                                 + checkpoint.logStartOffset() + " to " + checkpoint.nextOffset());
             }
             try (PinnedLog all = log.pin(log.endOffset())) {
-                if (!all.verify(bytes -> wanted.getAsBoolean())) {
+                if (!all.verify(EpochStart.byOffset(checkpoint.epochs()), bytes -> wanted.getAsBoolean())) {
                     throw new SeedUnavailableException("the seed in " + received + " is no longer needed");
                 }
             }

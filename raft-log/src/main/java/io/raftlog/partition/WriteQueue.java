@@ -90,7 +90,12 @@ final class WriteQueue {
      * it replaces.
      */
     synchronized boolean hasUnwrittenBelow(long offset) {
-        return writingFrom < offset || queue.stream().anyMatch(pending -> pending.baseOffset() < offset);
+        return writtenEnd(offset) < offset;
+    }
+
+    /** The base offset of the first entry that is not written yet, but at most {@code offset}. */
+    synchronized long writtenEnd(long offset) {
+        return queue.stream().mapToLong(Pending::baseOffset).reduce(Math.min(writingFrom, offset), Math::min);
     }
 
     synchronized void truncate(long index) {

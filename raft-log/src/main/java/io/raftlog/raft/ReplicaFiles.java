@@ -14,7 +14,7 @@ import java.util.Optional;
 public interface ReplicaFiles {
     /** How thoroughly an entry's data is checked. */
     enum Depth {
-        /** Checks only that the entry's data is present in the files. */
+        /** Checks that the entry's data is present in the files. Its CRCs may be left to the scrub. */
         EXTENT,
         /** Also checks the CRCs of the entry's data. */
         CONTENT

@@ -11,6 +11,7 @@ import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.FileCache.FileGoneException;
 import io.raftlog.log.disk.ForwardingDisk;
 import io.raftlog.record.CompressionCodec;
+import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -75,7 +76,8 @@ class OpenSegmentsTest {
         assertThat(disk.openFiles()).isEqualTo(CACHED + 1);
 
         try (PinnedLog pinned = log.pin(SEGMENTS)) {
-            assertThat(pinned.verify(bytes -> disk.openFiles() <= CACHED + 1)).isTrue();
+            assertThat(pinned.verify(offset -> RecordBatch.NO_LEADER_EPOCH, bytes -> disk.openFiles() <= CACHED + 1))
+                    .isTrue();
             compact();
             assertThat(disk.openFiles()).isLessThanOrEqualTo(CACHED + 1);
             log.deleteBefore(SEGMENTS);

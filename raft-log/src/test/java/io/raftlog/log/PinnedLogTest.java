@@ -2,25 +2,24 @@ package io.raftlog.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class PinnedLogTest {
     private static final LogSettings SETTINGS = new LogSettings(1_500, 300);
-    private static final int LENGTH_AT = 8;
-    private static final int EPOCH_AT = 12;
+    private static final int LEADER_EPOCH = 7;
+    private static final int TIME_ENTRY_BYTES = 12;
 
     private final Path directory = Path.of("/partition");
     private final SimulatedDisk disk = new SimulatedDisk();
@@ -44,11 +43,9 @@ class PinnedLogTest {
     void verifyFindsEveryFlippedBit() throws IOException {
         for (Path file : logFiles()) {
             byte[] whole = disk.contentOf(file);
-            Set<Integer> epochs = epochsIn(whole);
+
             for (int at = 0; at < whole.length; at++) {
-                if (epochs.contains(at)) {
-                    continue;
-                }
+
                 byte[] flipped = whole.clone();
                 flipped[at] ^= (byte) (1 << at % 8);
                 disk.place(file, flipped);
@@ -75,22 +72,27 @@ class PinnedLogTest {
         assertThat(batches).hasValue(5);
     }
 
-    /** The byte positions of every batch's leader epoch, which the batch's CRC does not cover. */
-    private static Set<Integer> epochsIn(byte[] log) {
-        Set<Integer> bytes = new HashSet<>();
-        for (int batch = 0; batch < log.length; ) {
-            for (int at = EPOCH_AT; at < EPOCH_AT + Integer.BYTES; at++) {
-                bytes.add(batch + at);
+    @Test
+    void verifyFindsATimeIndexThatHasLostItsLastEntry() throws IOException {
+        try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk)) {
+            Batches.appendSingly(log, 8, 50);
+            Batches.append(log, Batches.batch(log.endOffset(), 50, 9_000));
+            for (int i = 0; i < 12; i++) {
+                Batches.append(log, Batches.batch(log.endOffset(), 50, 1));
             }
-            batch += EPOCH_AT + ByteBuffer.wrap(log).getInt(batch + LENGTH_AT);
+            end = log.endOffset();
         }
-        return bytes;
+        Path index = Path.of(logFiles().get(3).toString().replace(".log", ".timeindex"));
+        byte[] whole = disk.contentOf(index);
+        disk.place(index, Arrays.copyOf(whole, whole.length - TIME_ENTRY_BYTES));
+
+        assertThatThrownBy(() -> verify(bytes -> true)).hasMessageContaining("does not match the timestamps");
     }
 
     private void verify(IoThrottle throttle) throws IOException {
         try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk, new CheckpointedExtent(0, end));
                 PinnedLog pinned = log.pin(end)) {
-            pinned.verify(throttle);
+            pinned.verify(offset -> LEADER_EPOCH, throttle);
         }
     }
 

@@ -253,7 +253,8 @@ class TransactionalLogProperties {
 
         void scrub() throws IOException {
             try (PinnedLog pinned = log.pin(lastStableOffset())) {
-                assertThat(pinned.verify(bytes -> true)).isTrue();
+                assertThat(pinned.verify(offset -> RecordBatch.NO_LEADER_EPOCH, bytes -> true))
+                        .isTrue();
             }
         }
 

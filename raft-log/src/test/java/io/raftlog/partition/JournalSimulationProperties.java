@@ -2,16 +2,21 @@ package io.raftlog.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.common.FileTree;
 import io.raftlog.format.Format;
+import io.raftlog.log.PinnedLog;
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.raft.Checkpoint;
 import io.raftlog.raft.EntryPosition;
-import io.raftlog.raft.GroupQuarantinedException;
+import io.raftlog.raft.MachineContent;
+import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.DurableMark;
 import io.raftlog.raft.gate.Marks;
+import io.raftlog.raft.gate.StartGate;
 import io.raftlog.raft.journal.EntryData;
 import io.raftlog.raft.journal.Journal;
 import io.raftlog.raft.journal.JournalRecovery;
@@ -23,6 +28,7 @@ import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,6 +43,7 @@ import java.util.UUID;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.statistics.Statistics;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -50,7 +57,8 @@ import org.jspecify.annotations.Nullable;
 class JournalSimulationProperties {
     private static final int GROUPS = 5;
     private static final int STEPS = 400;
-    private static final Path JOURNALS = Path.of("/journal");
+    private static final Path RAFT = Path.of("/raft");
+    private static final Path JOURNALS = StartGate.journalsIn(RAFT);
     private static final PartitionReplica.Settings SETTINGS =
             new PartitionReplica.Settings(2_000, 150, Integer.MAX_VALUE);
 
@@ -73,7 +81,7 @@ class JournalSimulationProperties {
     }
 
     @Property(tries = 150, shrinking = ShrinkingMode.OFF)
-    void afterAnyDamageAReplicaThatOpensHasEveryFlushedEntry(@ForAll long seed) throws IOException {
+    void afterAnyDamageAReplicaThatOpensHasItsVoteAndEveryFlushedEntry(@ForAll long seed) throws IOException {
         var node = new Node(new Random(seed));
         node.run();
         node.disk.crashOrKill(node.random);
@@ -83,10 +91,32 @@ class JournalSimulationProperties {
         node.damage(node.marks, Map.of());
         node.damage(node.disk, node.older);
 
-        JournalRecovery recovery = node.readJournals();
-        for (Group group : node.groups) {
-            group.requireFlushedEntriesOrDamage(recovery);
+        // The gate moves directories, which only a real file system can do.
+        Path root = Files.createTempDirectory("damaged-node");
+        try {
+            copy(node.disk, root);
+            copy(node.marks, root);
+            try (StartGate gate = StartGate.open(new LocalDisk(), below(root, RAFT), failure -> {})) {
+                for (Group group : node.groups) {
+                    Statistics.collect(group.opensWithAllItHad(gate, root));
+                }
+            }
+        } finally {
+            FileTree.delete(root);
         }
+        Statistics.coverage(opened -> opened.check(true).percentage(share -> share > 10));
+    }
+
+    private static void copy(SimulatedDisk disk, Path root) throws IOException {
+        for (Map.Entry<Path, byte[]> file : disk.files().entrySet()) {
+            Path copy = below(root, file.getKey());
+            Files.createDirectories(copy.getParent());
+            Files.write(copy, file.getValue());
+        }
+    }
+
+    private static Path below(Path root, Path simulated) {
+        return Path.of(root.toString(), simulated.toString());
     }
 
     private static final class Node {
@@ -162,6 +192,8 @@ class JournalSimulationProperties {
                 group.append();
             } else if (choice < 40) {
                 group.beginTerm();
+            } else if (choice < 43) {
+                group.voteInNextTerm();
             } else if (choice < 60) {
                 Optional.ofNullable(writer.poll()).ifPresent(Runnable::run);
             } else if (choice < 80 && !pool.isEmpty()) {
@@ -208,12 +240,7 @@ class JournalSimulationProperties {
         JournalRecovery readJournals() throws IOException {
             var sequences = new HashMap<Long, Long>();
             for (Group group : groups) {
-                try {
-                    SavedLog.read(disk, group.directory)
-                            .ifPresent(saved -> sequences.put(saved.id(), saved.sequence()));
-                } catch (CorruptLogException damaged) {
-                    // The gate reports it.
-                }
+                SavedLog.read(disk, group.directory).ifPresent(saved -> sequences.put(saved.id(), saved.sequence()));
             }
             var recovery = new JournalRecovery(disk, JOURNALS);
             recovery.read(sequences);
@@ -251,6 +278,8 @@ class JournalSimulationProperties {
         private final List<Entry> entries = new ArrayList<>();
 
         private long term = 1;
+        private Vote vote = new Vote(1, "");
+
         /** The number of entries whose append has completed. */
         private int flushed;
 
@@ -264,11 +293,11 @@ class JournalSimulationProperties {
         Group(Node node, int number) throws IOException {
             this.node = node;
             this.id = new PartitionId(PartitionId.toTopicId(new UUID(3, 3L << 32)), number);
-            this.directory = Path.of("/raft-" + number);
+            this.directory = RAFT.resolve(id.asUuid().toString());
             node.disk.createDirectories(directory);
             node.marks.createDirectories(partitionDirectory());
             Marks.open(node.marks, partitionDirectory());
-            VoteFile.open(node.disk, directory).save(new Vote(Integer.MAX_VALUE, ""));
+            VoteFile.open(node.disk, directory).save(vote);
             // An id just below a multiple of the writeback step has the segment forced soon after each start.
             new SavedLog(-1 - 200L * number, 0, 0, List.of(), Optional.empty()).write(node.disk, directory);
         }
@@ -289,15 +318,37 @@ class JournalSimulationProperties {
             return Path.of("/partition-" + id.partition());
         }
 
-        void requireFlushedEntriesOrDamage(JournalRecovery recovery) throws IOException {
+        /** Returns whether the gate admits the replica. Fails if it does, although the replica has lost something. */
+        boolean opensWithAllItHad(StartGate gate, Path root) throws IOException {
+            var disk = new LocalDisk();
             try {
-                SavedLog found = replay(recovery);
-                // A replica without any trace is quarantined because the metadata says that it has held entries.
-                if (node.disk.exists(directory.resolve(VoteFile.FILE))) {
-                    requireFlushedEntries(historyOf(found));
+                machine = (PartitionStateMachine)
+                        PartitionReplica.open(id, below(root, partitionDirectory()), SETTINGS, Runnable::run)
+                                .machine();
+            } catch (CorruptLogException noticed) {
+                return false;
+            }
+            try {
+                machine().opened(new HeldRaftGroup());
+                var restored = new MachineContent(machine().restored().orElse(EntryPosition.NONE), false);
+                Optional<DurableMark> admitted =
+                        gate.admit(id.asUuid(), machine().files(), restored, ReplicaHistory.HELD_ENTRIES);
+                if (admitted.isPresent()) {
+                    admitted.get().close();
+                    List<Entry> history = historyOf(
+                            SavedLog.read(disk, below(root, directory)).orElseThrow());
+                    requireFlushedEntries(history);
+                    requireDataUnlessScrubFails(
+                            history.subList(Math.max(0, (int) restored.last().index()), history.size()));
+                    assertThat(VoteFile.read(disk, below(root, directory))
+                                    .orElseThrow()
+                                    .term())
+                            .as("term of the vote")
+                            .isGreaterThanOrEqualTo(vote.term());
                 }
-            } catch (CorruptLogException | GroupQuarantinedException noticed) {
-                // The replica stays closed.
+                return admitted.isPresent();
+            } finally {
+                machine().closed();
             }
         }
 
@@ -355,6 +406,16 @@ class JournalSimulationProperties {
             }
         }
 
+        /** The gate leaves the CRCs of committed batches to the scrub. A batch of another history must never get that far. */
+        private void requireDataUnlessScrubFails(List<Entry> kept) throws IOException {
+            try (PinnedLog all = machine().log().pin(machine().log().endOffset())) {
+                all.verify(offset -> RecordBatch.NO_LEADER_EPOCH, bytes -> true);
+            } catch (CorruptLogException rebuilt) {
+                return;
+            }
+            requireData(kept);
+        }
+
         void open(Journal journal) throws IOException {
             log = ReplicaLog.open(node.disk, directory, journal, this);
             mark = Marks.open(node.marks, partitionDirectory());
@@ -374,8 +435,8 @@ class JournalSimulationProperties {
         }
 
         /** A new leader replaces some uncommitted entries, with or without data of its own. */
-        void beginTerm() {
-            term++;
+        void beginTerm() throws IOException {
+            voteInNextTerm();
             int kept = committed + node.random.nextInt(entries.size() - committed + 1);
             if (kept < entries.size()) {
                 entries.subList(kept, entries.size()).clear();
@@ -388,6 +449,13 @@ class JournalSimulationProperties {
             } else {
                 add(header().build(), ByteString.EMPTY, nextOffset());
             }
+        }
+
+        void voteInNextTerm() throws IOException {
+            var next = new Vote(++term, "n1");
+            VoteFile.open(node.disk, directory).save(next);
+            mark().voted(log().id(), next);
+            vote = next;
         }
 
         void append() {

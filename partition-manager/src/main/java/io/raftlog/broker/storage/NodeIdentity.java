@@ -33,7 +33,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
      * The format version of the data directory. Other versions are rejected, because replaying their Raft logs could
      * give a different state.
      */
-    static final int FORMAT = 6;
+    static final int FORMAT = 7;
 
     static final String FILE = "node.identity";
 

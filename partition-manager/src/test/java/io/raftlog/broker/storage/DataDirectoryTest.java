@@ -71,19 +71,19 @@ class DataDirectoryTest {
     void aDirectoryOfANewerFormatIsRefused() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=6", "format=7"));
+        Files.writeString(identity, Files.readString(identity).replace("format=7", "format=8"));
 
         assertThat(refusal(Map.of()).message())
                 .contains(identity.toString())
-                .contains("format 7")
-                .contains("understands 6");
+                .contains("format 8")
+                .contains("understands 7");
     }
 
     @Test
     void aDirectoryOfAnEarlierFormatIsRefusedAndLeftUnchanged() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=6", "format=5"));
+        Files.writeString(identity, Files.readString(identity).replace("format=7", "format=5"));
 
         assertThat(refusal(Map.of()).toString()).contains("format 5", "raftlog backup", "raftlog restore");
         assertThat(identity).content().contains("format=5");
@@ -94,7 +94,7 @@ class DataDirectoryTest {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
 
-        Files.writeString(identity, "format=6\n");
+        Files.writeString(identity, "format=7\n");
         assertThat(refusal(Map.of()).message()).contains("damaged");
 
         Files.delete(identity);

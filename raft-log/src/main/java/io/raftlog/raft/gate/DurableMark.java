@@ -9,6 +9,7 @@ import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.log.disk.SmallFile;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.gate.DurableMarkContent.At;
+import io.raftlog.raft.journal.Vote;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -18,15 +19,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * A file that names an entry which is committed and on this replica's disk, and the last journal record that was forced.
- * After a restart, the Raft log must reach at least both. A committed entry is never truncated, and a truncation is a
- * later record, so the mark only increases. A stale mark is therefore still valid, and writes need no fsync. The mark is forced only so that a power
- * failure leaves a recent value.
+ * A file that names an entry which is committed and on this replica's disk, the last journal record that was forced, and
+ * the last vote. After a restart, the replica's files must reach at least these. A committed entry is never truncated,
+ * and a truncation is a later record, so the mark only increases. A stale mark is therefore still valid, and writes
+ * need no fsync. The mark is forced only so that a power failure leaves a recent value.
  *
  * <p>Two slots in different sectors get the same value, so that either one survives damage to the other:
  *
  * <pre>
- *   magic 8 | format version 4 | sequence 8 | term 8 | index 8 | log id 8 | record 8
+ *   magic 8 | format version 4 | sequence 8 | term 8 | index 8 | log id 8 | record 8 | vote 8
  *   | CRC-32C of all before 4
  * </pre>
  *
@@ -38,7 +39,7 @@ public final class DurableMark implements AutoCloseable {
     private static final byte[] MAGIC = "RLogMark".getBytes(US_ASCII);
     private static final int VERSION = 1;
     private static final int SLOT_SPACING = 512;
-    private static final int CRC_AT = 8 + Integer.BYTES + 5 * Long.BYTES;
+    private static final int CRC_AT = 8 + Integer.BYTES + 6 * Long.BYTES;
     private static final int SLOT_BYTES = CRC_AT + Integer.BYTES;
 
     private static final ByteBuffer PADDING =
@@ -133,7 +134,8 @@ public final class DurableMark implements AutoCloseable {
                         new At(
                                 new EntryPosition(slot.getLong(20), slot.getLong(28)),
                                 slot.getLong(36),
-                                slot.getLong(44)));
+                                slot.getLong(44),
+                                slot.getLong(52)));
             }
         }
         return newest;
@@ -151,8 +153,8 @@ public final class DurableMark implements AutoCloseable {
 
     /** Raises the mark to an applied entry, in memory only. */
     public void advance(EntryPosition applied) {
-        latest.updateAndGet(
-                at -> applied.index() > at.entry().index() ? new At(applied, at.logId(), at.sequence()) : at);
+        latest.updateAndGet(at ->
+                applied.index() > at.entry().index() ? new At(applied, at.logId(), at.sequence(), at.vote()) : at);
         onAdvance.accept(this);
     }
 
@@ -161,8 +163,16 @@ public final class DurableMark implements AutoCloseable {
      * before the appends are acknowledged, so that after a kill their damage cannot pass for a torn write.
      */
     public void flushed(long logId, long record) {
-        latest.updateAndGet(
-                at -> logId != at.logId() || record > at.sequence() ? new At(at.entry(), logId, record) : at);
+        raise(logId, record, 0);
+    }
+
+    /** Raises the mark to a durable vote, so that an older vote file is detected. */
+    public void voted(long logId, Vote vote) {
+        raise(logId, 0, vote.ordinal());
+    }
+
+    private void raise(long logId, long record, long vote) {
+        latest.updateAndGet(at -> at.raised(logId, record, vote));
         try {
             write();
         } catch (IOException e) {
@@ -229,7 +239,8 @@ public final class DurableMark implements AutoCloseable {
                 .putLong(content.entry().term())
                 .putLong(content.entry().index())
                 .putLong(content.logId())
-                .putLong(content.sequence());
+                .putLong(content.sequence())
+                .putLong(content.vote());
         slot.putInt(SmallFile.crcOf(slot, CRC_AT)).flip();
         file.write(List.of(slot, PADDING, slot), 0);
         written = content;

@@ -49,6 +49,7 @@ final class GateDecision {
                         ? lostEverything()
                         : missingFile()
                                 .or(this::lostVotes)
+                                .or(this::olderVote)
                                 .or(this::lostBeginning)
                                 .or(this::lostEntries)
                                 .or(this::lostRecords)
@@ -75,6 +76,10 @@ final class GateDecision {
         for (Claim claim : claims()) {
             return Optional.of("there is no Raft log in " + scan.directory() + ", but " + claim.by() + " records "
                     + claim.entry());
+        }
+        if (lowerBounds.mark() instanceof DurableMarkContent.At mark && (mark.sequence() > 0 || mark.vote() != 0)) {
+            return Optional.of("there is no Raft log in " + scan.directory()
+                    + ", but the durable mark shows that this replica has voted or held entries");
         }
         return base.isNone()
                 ? lostHistory()
@@ -109,6 +114,21 @@ final class GateDecision {
                         + ", but there are entries of term " + lastTerm);
     }
 
+    private Optional<String> olderVote() {
+        return scan.vote()
+                .filter(vote -> Long.compareUnsigned(vote.ordinal(), markOfLog().vote()) < 0)
+                .map(vote -> scan.directory().resolve(VoteFile.FILE) + " has " + vote
+                        + ", but the durable mark has a later vote");
+    }
+
+    /** The durable mark; an empty one unless it belongs to this Raft log. */
+    private DurableMarkContent.At markOfLog() {
+        return lowerBounds.mark() instanceof DurableMarkContent.At mark
+                        && mark.logId() == scan.log().id()
+                ? mark
+                : new DurableMarkContent.At(EntryPosition.NONE);
+    }
+
     private Optional<String> lostBeginning() {
         return scan.log().startIndex() <= base.index() + 1
                 ? Optional.empty()
@@ -140,10 +160,7 @@ final class GateDecision {
     /** Checks that every append that is known to have been durable is intact with its data, whether committed or not. */
     private Optional<String> lostRecords() {
         long saved = scan.saved().orElseThrow().sequence();
-        long marked = lowerBounds.mark() instanceof DurableMarkContent.At mark
-                        && mark.logId() == scan.log().id()
-                ? mark.sequence()
-                : 0;
+        long marked = markOfLog().sequence();
         long intact = scan.recovered().intact();
         if (intact >= Math.max(saved, marked) || superseded()) {
             return Optional.empty();

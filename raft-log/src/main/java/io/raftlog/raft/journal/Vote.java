@@ -11,6 +11,11 @@ public record Vote(long term, String votedFor) {
     /** The vote of a new replica. */
     public static final Vote NONE = new Vote(0, "");
 
+    /** A number that grows with each change of a replica's vote; 0 for {@link #NONE}. Compare it as unsigned. */
+    public long ordinal() {
+        return 2 * term + (votedFor.isEmpty() ? 0 : 1);
+    }
+
     /** Whether this vote may replace {@code earlier}: it has a later term, or is the first vote in the same term. */
     boolean follows(Vote earlier) {
         return term > earlier.term || (term == earlier.term && earlier.votedFor.isEmpty() && !votedFor.isEmpty());

@@ -191,7 +191,10 @@ public class RatisStateMachine extends BaseStateMachine
     public final void saveVote(Vote vote) {
         savingVote = true;
         try {
-            orHalt("making a vote durable", () -> Objects.requireNonNull(votes).save(vote));
+            orHalt("making a vote durable", () -> {
+                Objects.requireNonNull(votes).save(vote);
+                mark.voted(Objects.requireNonNull(log).id(), vote());
+            });
         } finally {
             savingVote = false;
         }

@@ -98,7 +98,7 @@ class DurableMarkTest {
         DurableMark.open(DISK, directory).close();
         Path file = directory.resolve(DurableMark.FILE);
         var bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-        bytes.putInt(8, 2).putInt(52, SmallFile.crcOf(bytes, 52));
+        bytes.putInt(8, 2).putInt(60, SmallFile.crcOf(bytes, 60));
         Files.write(file, bytes.array());
 
         assertThatThrownBy(() -> DurableMark.read(new LocalDisk(), directory))

@@ -168,11 +168,11 @@ class GateDecisionTest {
         new SyntheticRaftLog(group, 0, List.of(5)).journaledAfter(0).damage(4);
         long id = SyntheticRaftLog.scan(group, checkpoint).log().id();
 
-        mark = new DurableMarkContent.At(EntryPosition.NONE, id, 5);
+        mark = new DurableMarkContent.At(EntryPosition.NONE, id, 5, 0);
         assertThat(reason(decide())).contains("ends with journal record 4").contains("has record 5");
-        mark = new DurableMarkContent.At(EntryPosition.NONE, id, 4);
+        mark = new DurableMarkContent.At(EntryPosition.NONE, id, 4, 0);
         assertThat(decide()).isInstanceOf(Open.class);
-        mark = new DurableMarkContent.At(EntryPosition.NONE, id + 1, 5);
+        mark = new DurableMarkContent.At(EntryPosition.NONE, id + 1, 5, 0);
         assertThat(decide()).as("with the mark of another log").isInstanceOf(Open.class);
     }
 
@@ -181,9 +181,9 @@ class GateDecisionTest {
         new SyntheticRaftLog(group, 0, List.of(5)).journaledAfter(0);
         damagedData = Set.of(3L);
 
-        mark = new DurableMarkContent.At(EntryPosition.NONE, SyntheticRaftLog.ID, 4);
+        mark = new DurableMarkContent.At(EntryPosition.NONE, SyntheticRaftLog.ID, 4, 0);
         assertThat(reason(decide())).contains("entry 3 of term 1: wrong CRC").contains("has record 4");
-        mark = new DurableMarkContent.At(EntryPosition.NONE, SyntheticRaftLog.ID, 3);
+        mark = new DurableMarkContent.At(EntryPosition.NONE, SyntheticRaftLog.ID, 3, 0);
         assertThat(repair()).isNotEmpty();
     }
 
@@ -200,7 +200,7 @@ class GateDecisionTest {
         new SyntheticRaftLog(group, 100, List.of(1)).journaledAfter(0).damage(0);
         checkpoint = new EntryPosition(1, 99);
         seeded = true;
-        mark = new DurableMarkContent.At(checkpoint, SyntheticRaftLog.ID, 1);
+        mark = new DurableMarkContent.At(checkpoint, SyntheticRaftLog.ID, 1, 0);
 
         assertThat(reason(decide())).contains("has record 1");
     }

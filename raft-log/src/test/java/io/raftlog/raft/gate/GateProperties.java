@@ -164,7 +164,8 @@ class GateProperties {
         return new At(
                 new EntryPosition(entry.getTerm(), entry.getIndex()),
                 SyntheticRaftLog.ID,
-                Math.floorMod(forcedSeed, log.entries.size() + 1));
+                Math.floorMod(forcedSeed, log.entries.size() + 1),
+                0);
     }
 
     /** The number of entries that are committed or forced according to the mark. */
