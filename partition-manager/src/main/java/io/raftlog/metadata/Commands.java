@@ -42,20 +42,6 @@ import java.util.stream.Stream;
  * {@code membership.proto}.
  */
 public final class Commands {
-    /** The cluster level that introduced transactions. */
-    public static final int TRANSACTIONS_LEVEL = 2;
-
-    /** The cluster level that introduced group configs. */
-    public static final int GROUP_CONFIGS_LEVEL = 2;
-
-    /** The cluster level that introduced the recovery from a lost majority. */
-    public static final int RECOVERY_LEVEL = 2;
-
-    /** The cluster level that introduced users, ACLs, quotas and the security mode. */
-    public static final int ACCESS_LEVEL = 2;
-
-    /** The cluster level that introduced nodes that are down or in maintenance, and paused moves. */
-    public static final int REPAIR_LEVEL = 2;
 
     /** The maximum number of moves in one command. It bounds how long the command holds the apply thread. */
     static final int MAX_MOVES = 500;
@@ -65,15 +51,7 @@ public final class Commands {
     /** The lowest cluster level at which a command may be proposed. Below it, some nodes may not understand it. */
     public static int minLevel(Command command) {
         return switch (command.getCommandCase()) {
-            case CHANGE_TRANSACTIONS -> TRANSACTIONS_LEVEL;
-            case ALTER_GROUP_CONFIGS -> GROUP_CONFIGS_LEVEL;
-            case ACCESS -> ACCESS_LEVEL;
-            case MEMBERSHIP ->
-                switch (command.getMembership().getChangeCase()) {
-                    case RECOVER -> RECOVERY_LEVEL;
-                    case NODE_DOWN, NODE_UP, MAINTENANCE, PAUSE_MOVES -> REPAIR_LEVEL;
-                    default -> 1;
-                };
+
             // The level is raised one step at a time, so the cluster must be at the preceding level. The exception is a
             // new cluster without nodes, which may start at any level.
             case RAISE_LEVEL ->

@@ -38,7 +38,7 @@ public final class MetadataCodec {
     private MetadataCodec() {}
 
     /**
-     * Serializes a command, marked with the lowest format that can represent it.
+     * Serializes a command, marked with the format of the cluster level.
      *
      * @param clusterLevel the current level, which all replicas understand
      * @throws IllegalArgumentException if the command needs a higher level
@@ -49,14 +49,8 @@ public final class MetadataCodec {
             throw new IllegalArgumentException("a command of cluster level " + minLevel + " cannot be written at level "
                     + clusterLevel + ": " + command.getCommandCase());
         }
-        Command.Builder builder = command.toBuilder();
-        if (clusterLevel < 2 && command.hasRegisterNode()) {
-            // Nodes that support only cluster level 1 ignore the replica limit. Clear the field, because a changed
-            // limit would otherwise increment the metadata version only on newer nodes.
-            builder.getRegisterNodeBuilder().clearReplicaLimit();
-        }
-        int minFormat = Format.METADATA_COMMAND.at(Math.max(1, minLevel));
-        return builder.setFormat(Format.METADATA_COMMAND.at(clusterLevel, minFormat))
+        return command.toBuilder()
+                .setFormat(Format.METADATA_COMMAND.at(clusterLevel))
                 .build()
                 .toByteString()
                 .asReadOnlyByteBuffer();

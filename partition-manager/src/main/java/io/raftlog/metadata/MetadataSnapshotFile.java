@@ -17,8 +17,8 @@ import java.util.Optional;
  * <p>Writes must not be concurrent.
  */
 public final class MetadataSnapshotFile {
-    /** {@code RLMS}: raftlog metadata snapshot. */
-    private static final int MAGIC = 0x524C4D53;
+    /** {@code RLMD}: raftlog metadata. */
+    private static final int MAGIC = 0x524C4D44;
 
     private final Disk disk;
     private final Path directory;

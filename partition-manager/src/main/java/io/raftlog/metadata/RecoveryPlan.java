@@ -333,12 +333,7 @@ public final class RecoveryPlan {
                             : "to give up a node without losing records: raftlog node remove " + lost.first()
                                     + " --dead");
         }
-        if (image.level() < Commands.RECOVERY_LEVEL) {
-            return Optional.of(Refusal.of(
-                    ErrorCode.LEVEL_TOO_LOW,
-                    "a recovery needs cluster level " + Commands.RECOVERY_LEVEL + ", the cluster is at "
-                            + image.level()));
-        }
+
         if (metadataLost
                 && survivors.values().stream().anyMatch(it -> it.getMetadata().getLeader())) {
             return Optional.of(new Refusal(

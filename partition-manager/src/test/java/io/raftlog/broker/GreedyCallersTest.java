@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Test;
  */
 @Slow("holds calls open for as long as a node allows")
 class GreedyCallersTest extends AttackedNode {
-    private static final byte[] PREAMBLE = "RLRAFT\0\2".getBytes(US_ASCII);
+    private static final byte[] PREAMBLE = "RLPEER\0\1".getBytes(US_ASCII);
 
     /**
      * The size of a flood. It exceeds the socket buffers of both sides, so the writer cannot finish before a slow node

@@ -55,9 +55,9 @@ class HostileCallersTest extends AttackedNode {
                 hello,
                 concat(RawHttp2.PREFACE, noise),
                 concat(RawHttp2.PREFACE, SETTINGS, RawHttp2.frame(0xff_ffff, 1, 4, 1, new byte[0])),
-                concat("RLRAFT\0\2".getBytes(US_ASCII), noise),
+                concat("RLPEER\0\1".getBytes(US_ASCII), noise),
                 concat(
-                        "RLRAFT\0\2".getBytes(US_ASCII),
+                        "RLPEER\0\1".getBytes(US_ASCII),
                         ByteBuffer.allocate(13).putInt(8 << 20).put((byte) 1).array()))) {
             for (int each : List.of(port, raftPort)) {
                 send(each, bytes);
@@ -130,7 +130,7 @@ class HostileCallersTest extends AttackedNode {
     private static String replyOfRaftPort(int nodeId, byte[] frame) throws IOException {
         try (var socket = new Socket("127.0.0.1", raftPort)) {
             socket.setSoTimeout(Math.toIntExact(TestCluster.TIMEOUT.toMillis()));
-            socket.getOutputStream().write(concat("RLRAFT\0\2".getBytes(US_ASCII), handshake(nodeId), frame));
+            socket.getOutputStream().write(concat("RLPEER\0\1".getBytes(US_ASCII), handshake(nodeId), frame));
             var in = new DataInputStream(socket.getInputStream());
             in.skipNBytes(in.readInt());
             return new String(in.readNBytes(in.readInt()), US_ASCII);
@@ -160,7 +160,7 @@ class HostileCallersTest extends AttackedNode {
     private static void sendToRaftPort(byte[] first, byte[] second) throws IOException {
         try (var socket = new Socket("127.0.0.1", raftPort)) {
             socket.setSoTimeout(Math.toIntExact(TestCluster.TIMEOUT.toMillis()));
-            socket.getOutputStream().write(concat("RLRAFT\0\2".getBytes(US_ASCII), handshake(1), first, second));
+            socket.getOutputStream().write(concat("RLPEER\0\1".getBytes(US_ASCII), handshake(1), first, second));
             socket.shutdownOutput();
             assertThat(socket.getInputStream().readAllBytes()).isNotEmpty();
         }

@@ -25,7 +25,6 @@ import io.raftlog.model.ScramCredential;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.ScramCredential.Mechanism;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -126,7 +125,7 @@ class AccessTest {
 
     @Test
     void invalidValuesAreRefusedByTheRulesAndByTheLeaderThatGetsThemForwarded() {
-        metadata.accept(Commands.raiseLevel(Commands.ACCESS_LEVEL, Set.of(1, 2)));
+
         byte[] key = LONG.storedKey();
         List<Command> invalid = List.of(
                 commands.createUser("x".repeat(256), List.of(), List.of()),

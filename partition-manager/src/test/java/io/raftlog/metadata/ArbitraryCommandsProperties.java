@@ -151,9 +151,11 @@ class ArbitraryCommandsProperties {
         Command many = Commands.changeTransactions(1, 1, 0, Collections.nCopies(1_001, change));
         assertRefused(many, 1, "too many changes");
 
-        machine = new MetadataStateMachine(new LatestMetadata());
-
-        assertRefused(Commands.changeTransactions(1, 1, 0, List.of(change)), 1, "higher cluster level");
+        Command newer = Commands.barrier().toBuilder()
+                .setFormat(Format.METADATA_COMMAND.at(2))
+                .build();
+        assertThatThrownBy(() -> ForwardedCommands.validate(newer, 1, MetadataImage.EMPTY))
+                .hasMessageContaining("higher cluster level");
     }
 
     @Example

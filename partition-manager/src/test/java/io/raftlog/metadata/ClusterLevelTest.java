@@ -3,10 +3,8 @@ package io.raftlog.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftlog.format.Format;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
-import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -50,18 +48,9 @@ class ClusterLevelTest {
     }
 
     @Test
-    void aCommandIsWrittenInTheLowestFormatThatCanRepresentIt() throws Exception {
-        var barrier = Commands.barrier();
-
-        assertThat(formatOf(barrier, 1)).isEqualTo(2);
-        assertThat(formatOf(barrier, Format.NEWEST_LEVEL)).isEqualTo(2);
-        // At the next cluster level, even this old command is marked with that level's format, because the next version
-        // may change any command.
-        int next = Format.NEWEST_LEVEL + 1;
-        assertThat(formatOf(barrier, next)).isEqualTo(Format.METADATA_COMMAND.at(next));
-        assertThat(formatOf(Commands.changeTransactions(1, 1, 0, List.of()), 2))
-                .isEqualTo(Format.METADATA_COMMAND.at(2))
-                .isGreaterThan(Format.METADATA_COMMAND.at(1));
+    void aCommandIsWrittenInTheFormatOfTheLevel() throws Exception {
+        assertThat(formatOf(Commands.barrier(), 1)).isEqualTo(1);
+        assertThat(formatOf(Commands.barrier(), 2)).isEqualTo(2);
     }
 
     private static int formatOf(Command command, int clusterLevel) throws Exception {

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
  * Tests the stored formats against {@code golden-metadata.txt}, whose lines have a cluster level, a name and the bytes.
  * These bytes must stay readable forever, and a node must write exactly these bytes while the cluster is at that level.
  *
- * <p>Level 1 is frozen, and level 2 may change until the first release. A new kind of command, or a new field of an old
+ * <p>Level 1 may change until the first release. A new kind of command, or a new field of an old
  * command, belongs to the level after the last frozen level: see CONTRIBUTING.md.
  */
 class GoldenMetadataTest {
@@ -86,7 +86,7 @@ class GoldenMetadataTest {
         for (Golden golden : golden()) {
             if (golden.name().equals("snapshot")) {
                 MetadataSnapshot snapshot = MetadataSnapshotCodec.decode(golden.bytes());
-                MetadataSnapshot expected = snapshot(golden.level());
+                MetadataSnapshot expected = snapshot();
 
                 assertThat(snapshot.applied()).isEqualTo(expected.applied());
                 assertThat(snapshot.image()).isEqualTo(expected.image());
@@ -238,8 +238,7 @@ class GoldenMetadataTest {
         return commands;
     }
 
-    /** The snapshot of level 2 also has transactions, users, ACLs and quotas. */
-    private static MetadataSnapshot snapshot(int level) {
+    private static MetadataSnapshot snapshot() {
         MetadataFixture metadata = new MetadataFixture().nodes(4);
         metadata.create("orders", 1, 3);
         metadata.create("old", 1, 1);
@@ -250,32 +249,28 @@ class GoldenMetadataTest {
         metadata.plan();
         metadata.accept(Commands.replicasBegun(1, List.of(partition)));
         metadata.accept(Commands.replaceMetadataReplica(3, new UUID(0, 3)));
-        if (level >= Commands.ACCESS_LEVEL) {
-            accessCommands().values().forEach(metadata::accept);
-        }
+        accessCommands().values().forEach(metadata::accept);
         return new MetadataSnapshot(
                 new EntryPosition(3, 70),
                 metadata.state.image(),
                 new GroupLogImage(2, 9, List.of(new GroupLogImage.Kept(4, record("a", "1")))),
-                level == 1
-                        ? List.of()
-                        : List.of(new Transaction(
-                                "tx",
-                                17,
-                                (short) 3,
-                                (short) 2,
-                                -1,
-                                60_000,
-                                Transaction.Phase.PREPARE_COMMIT,
-                                5,
-                                4,
-                                2,
-                                Set.of(PARTITION),
-                                true,
-                                1_000,
-                                1_002,
-                                "")),
-                level == 1 ? Map.of() : Map.of(7L, 9L));
+                List.of(new Transaction(
+                        "tx",
+                        17,
+                        (short) 3,
+                        (short) 2,
+                        -1,
+                        60_000,
+                        Transaction.Phase.PREPARE_COMMIT,
+                        5,
+                        4,
+                        2,
+                        Set.of(PARTITION),
+                        true,
+                        1_000,
+                        1_002,
+                        "")),
+                Map.of(7L, 9L));
     }
 
     private static GroupRecord record(String key, String value) {

@@ -92,7 +92,7 @@ class HostileMetadataProperties {
                 Commands.replicasBegun(2, List.of(partition)),
                 Commands.replaceMetadataReplica(2, new UUID(1, 2)));
         return Garbled.of(Arbitraries.of(commands)
-                .map(command -> MetadataCodec.encodeCommand(command, 2))
+                .map(command -> MetadataCodec.encodeCommand(command, Format.NEWEST_LEVEL))
                 .map(HostileMetadataProperties::bytes));
     }
 

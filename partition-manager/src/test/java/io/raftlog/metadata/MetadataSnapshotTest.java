@@ -203,7 +203,7 @@ class MetadataSnapshotTest {
         new ChecksummedFile(
                         new LocalDisk(),
                         directory.resolve("snapshot"),
-                        0x524C4D53,
+                        0x524C4D44,
                         Format.METADATA_SNAPSHOT.newest() + 1)
                 .write(ByteBuffer.allocate(1));
 

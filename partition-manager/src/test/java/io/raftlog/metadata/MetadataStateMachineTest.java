@@ -72,7 +72,7 @@ class MetadataStateMachineTest {
                 .build();
         Command padded = known.toBuilder().setUnknownFields(unknown).build();
 
-        assertThat(MetadataCodec.decodeCommand(MetadataCodec.encodeCommand(padded, 2)))
+        assertThat(MetadataCodec.decodeCommand(MetadataCodec.encodeCommand(padded, 1)))
                 .isEqualTo(known);
     }
 

@@ -56,7 +56,7 @@ class RecoveryPlanProperties {
 
         World(long seed) {
             random = new Random(seed);
-            metadata.accept(Commands.raiseLevel(Commands.RECOVERY_LEVEL, Set.copyOf(NODES)));
+
             for (int topic = 0; topic < 3; topic++) {
                 metadata.create("t" + topic, 1 + random.nextInt(3), 1 + 2 * random.nextInt(3));
             }

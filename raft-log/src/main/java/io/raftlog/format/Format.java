@@ -11,16 +11,16 @@ import java.util.Locale;
  */
 public enum Format {
     /** A command in the Raft log of the metadata group, see {@code metadata.proto}. */
-    METADATA_COMMAND(2, 4),
+    METADATA_COMMAND(1),
     /** A snapshot of the metadata, both as a file and as sent to another node. */
-    METADATA_SNAPSHOT(4, 5),
+    METADATA_SNAPSHOT(1),
     /** A command in the Raft log of a partition. */
-    PARTITION_COMMAND(1, 2),
+    PARTITION_COMMAND(1),
     /** The checkpoint of a partition, as a file and in a seed. */
-    PARTITION_CHECKPOINT(1, 2);
+    PARTITION_CHECKPOINT(1);
 
-    /** The number of cluster levels. Level 2 adds transactions. */
-    private static final int LEVELS = 2;
+    /** The number of cluster levels. */
+    private static final int LEVELS = 1;
 
     /** The highest level that this build can read and write. Upgrade tests override it. */
     public static final int NEWEST_LEVEL = Integer.getInteger("raftlog.test.newest.level", LEVELS);
@@ -41,19 +41,6 @@ public enum Format {
      */
     public int at(int level) {
         return byLevel.get(Math.min(level, byLevel.size()) - 1) + Math.max(0, level - LEVELS);
-    }
-
-    /**
-     * Returns the format version to write while the cluster is at {@code level}.
-     *
-     * @param needed the oldest format version that can represent the content
-     */
-    public int at(int level, int needed) {
-        if (needed > at(level)) {
-            throw new IllegalArgumentException(
-                    label() + " of format " + needed + " cannot be written at cluster level " + level);
-        }
-        return level > LEVELS ? at(level) : needed;
     }
 
     /** The newest version of the format that this build reads. */

@@ -16,8 +16,8 @@ import java.util.Optional;
 public final class CheckpointFile {
     public static final String NAME = "checkpoint";
 
-    /** The ASCII bytes {@code RLCP}, for "raftlog checkpoint". */
-    private static final int MAGIC = 0x524C4350;
+    /** The ASCII bytes {@code RLPC}, for "raftlog partition checkpoint". */
+    private static final int MAGIC = 0x524C5043;
 
     private final ChecksummedFile file;
 
@@ -33,21 +33,15 @@ public final class CheckpointFile {
      * @param clusterLevel the latest cluster level that this node knows, which selects the file format
      */
     public void write(PartitionCheckpoint checkpoint, int clusterLevel) throws IOException {
-        file.write(format(checkpoint, clusterLevel), PartitionCheckpointCodec.encode(checkpoint));
-    }
-
-    private static int format(PartitionCheckpoint checkpoint, int clusterLevel) {
-        int needed = PartitionCheckpointCodec.formatOf(checkpoint);
-        // Just after startup, the node's cluster level may be stale while the replica has already applied entries that
-        // need a newer format. In that case the newer format is written.
-        boolean levelIsOld = needed > Format.PARTITION_CHECKPOINT.at(clusterLevel);
-        return levelIsOld ? needed : Format.PARTITION_CHECKPOINT.at(clusterLevel, needed);
+        file.write(Format.PARTITION_CHECKPOINT.at(clusterLevel), PartitionCheckpointCodec.encode(checkpoint));
     }
 
     /** Serializes a checkpoint in the file format, to send it as part of a seed. */
     static byte[] bytesOf(PartitionCheckpoint checkpoint, int clusterLevel) {
         return ChecksummedFile.framed(
-                        MAGIC, format(checkpoint, clusterLevel), PartitionCheckpointCodec.encode(checkpoint))
+                        MAGIC,
+                        Format.PARTITION_CHECKPOINT.at(clusterLevel),
+                        PartitionCheckpointCodec.encode(checkpoint))
                 .array();
     }
 

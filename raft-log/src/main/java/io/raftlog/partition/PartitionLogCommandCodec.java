@@ -16,23 +16,19 @@ import java.util.List;
  * such as {@code batches} is the length of the list that follows:
  *
  * <pre>
- *   version 1 | kind 1 | term 8 | append:  base offset 8 | batches 4 | batch…
+ *   version 1 | kind 1 | term 8 | append:  base offset 8 | batches 4 | batch… | part…
  *                               | advance: offset 8
  *                               | barrier: nothing
  *                               | forget:  offset 8
  *   batch:  size 4 | count 4 | crc 4 | max timestamp 8 | producer id 8 | producer epoch 2 | base sequence 4
- *
- *   version 2, an append with batches of transactions: all of version 1 | parts 4 | part…
  *   part:   index of the batch in the list above 4 | number 8 | kind 1 | first offset 8 | last stable offset 8
  *           kind: 0 records, 1 commit, 2 abort; the two offsets are 0 for records
  * </pre>
  *
- * Version 2 is written only for appends with transactional batches, which require cluster level 2. The versions are
- * those of {@link Format#PARTITION_COMMAND}.
+ * Each batch of a transaction has a part. The versions are those of {@link Format#PARTITION_COMMAND}.
  */
 final class PartitionLogCommandCodec {
-    private static final byte VERSION = 1;
-    private static final byte VERSION_WITH_TRANSACTIONS = 2;
+
     private static final byte APPEND = 1;
     private static final byte ADVANCE_LOG_START = 2;
     private static final byte BARRIER = 3;
@@ -45,7 +41,7 @@ final class PartitionLogCommandCodec {
     private static final int PART_BYTES = 4 + 8 + 1 + 8 + 8;
     static final int MAX_COMMAND_BYTES = 128 << 10;
     /** The maximum number of bytes that the metadata of all batches may take in one command; see {@link #sizeOf}. */
-    static final int MAX_BATCHES_BYTES = MAX_COMMAND_BYTES - PREFIX_BYTES - Long.BYTES - 2 * Integer.BYTES;
+    static final int MAX_BATCHES_BYTES = MAX_COMMAND_BYTES - PREFIX_BYTES - Long.BYTES - Integer.BYTES;
     /** Largest number of batches in one command, if none is in a transaction. */
     static final int MAX_BATCHES = MAX_BATCHES_BYTES / BATCH_BYTES;
 
@@ -58,49 +54,40 @@ final class PartitionLogCommandCodec {
 
     /** @param clusterLevel the current cluster level, which selects a format that all replicas can read */
     static ByteBuffer encode(PartitionLogCommand command, int clusterLevel) {
-        byte baseVersion = (byte) Format.PARTITION_COMMAND.at(clusterLevel, VERSION);
+        byte version = (byte) Format.PARTITION_COMMAND.at(clusterLevel);
         return command.match(new PartitionLogCommand.Cases<>() {
             @Override
             public ByteBuffer appendBatches(AppendBatches append) {
-                int parts = (int) append.batches().stream()
-                        .filter(batch -> batch.transaction() != null)
-                        .count();
-                byte version = parts == 0
-                        ? baseVersion
-                        : (byte) Format.PARTITION_COMMAND.at(clusterLevel, VERSION_WITH_TRANSACTIONS);
                 var out = begin(
                         version,
                         APPEND,
                         append.term(),
                         Long.BYTES
-                                + 2 * Integer.BYTES
+                                + Integer.BYTES
                                 + append.batches().stream()
                                         .mapToInt(PartitionLogCommandCodec::sizeOf)
                                         .sum());
                 out.putLong(append.baseOffset()).putInt(append.batches().size());
                 append.batches().forEach(batch -> put(out, batch));
-                if (version >= VERSION_WITH_TRANSACTIONS) {
-                    out.putInt(parts);
-                    putParts(out, append.batches());
-                }
+                putParts(out, append.batches());
                 return out.flip();
             }
 
             @Override
             public ByteBuffer advanceLogStart(AdvanceLogStart advance) {
-                return begin(baseVersion, ADVANCE_LOG_START, advance.term(), Long.BYTES)
+                return begin(version, ADVANCE_LOG_START, advance.term(), Long.BYTES)
                         .putLong(advance.offset())
                         .flip();
             }
 
             @Override
             public ByteBuffer barrier(Barrier barrier) {
-                return begin(baseVersion, BARRIER, barrier.term(), 0).flip();
+                return begin(version, BARRIER, barrier.term(), 0).flip();
             }
 
             @Override
             public ByteBuffer forgetProducers(ForgetProducers forget) {
-                return begin(baseVersion, FORGET_PRODUCERS, forget.term(), Long.BYTES)
+                return begin(version, FORGET_PRODUCERS, forget.term(), Long.BYTES)
                         .putLong(forget.belowOffset())
                         .flip();
             }
@@ -155,7 +142,7 @@ final class PartitionLogCommandCodec {
             byte kind = in.get();
             long term = in.getLong();
             PartitionLogCommand command = switch (kind) {
-                case APPEND -> append(version, term, in);
+                case APPEND -> append(term, in);
                 case ADVANCE_LOG_START -> new AdvanceLogStart(term, in.getLong());
                 case BARRIER -> new Barrier(term);
                 case FORGET_PRODUCERS -> new ForgetProducers(term, in.getLong());
@@ -164,22 +151,14 @@ final class PartitionLogCommandCodec {
             if (in.hasRemaining()) {
                 throw new IllegalArgumentException("partition command with " + in.remaining() + " bytes too many");
             }
-            if (version == VERSION_WITH_TRANSACTIONS && !hasTransactions(command)) {
-                throw new IllegalArgumentException(
-                        "partition command of version " + version + " without a transaction");
-            }
+
             return command;
         } catch (BufferUnderflowException e) {
             throw new IllegalArgumentException("partition command of " + bytes.remaining() + " bytes is cut short", e);
         }
     }
 
-    private static boolean hasTransactions(PartitionLogCommand command) {
-        return command instanceof AppendBatches append
-                && append.batches().stream().anyMatch(batch -> batch.transaction() != null);
-    }
-
-    private static AppendBatches append(byte version, long term, ByteBuffer in) {
+    private static AppendBatches append(long term, ByteBuffer in) {
         long baseOffset = in.getLong();
         int count = in.getInt();
         if (count < 0 || count > in.remaining() / BATCH_BYTES) {
@@ -190,14 +169,12 @@ final class PartitionLogCommandCodec {
             batches.add(new BatchMeta(
                     in.getInt(), in.getInt(), in.getInt(), in.getLong(), in.getLong(), in.getShort(), in.getInt()));
         }
-        if (version >= VERSION_WITH_TRANSACTIONS) {
-            readParts(in, batches);
-        }
+        readParts(in, batches);
         return new AppendBatches(term, baseOffset, batches);
     }
 
     private static void readParts(ByteBuffer in, List<BatchMeta> batches) {
-        for (int left = in.getInt(); left > 0; left--) {
+        while (in.remaining() >= PART_BYTES) {
             int index = in.getInt();
             if (index < 0 || index >= batches.size()) {
                 throw new IllegalArgumentException(

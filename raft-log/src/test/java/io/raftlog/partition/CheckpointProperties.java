@@ -3,12 +3,17 @@ package io.raftlog.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.format.Format;
+import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.Sequences;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -119,12 +124,14 @@ class CheckpointProperties {
     @Property(tries = 200)
     void everyPrefixOfACheckpointIsRefused(@ForAll long seed, @ForAll @IntRange(min = 1, max = 30) int length) {
         AppliedCommands all = applied(AppliedCommands.none(), Histories.of(length, new Random(seed)), 0);
-        ByteBuffer bytes = PartitionCheckpointCodec.encode(all.checkpoint().orElseThrow());
+        byte[] bytes = CheckpointFile.bytesOf(all.checkpoint().orElseThrow(), Format.NEWEST_LEVEL);
+        var disk = new SimulatedDisk();
+        Path directory = Path.of("/partition");
+        disk.createDirectories(directory);
 
-        for (int end = 0; end < bytes.remaining(); end++) {
-            ByteBuffer prefix = bytes.slice(0, end);
-            assertThatThrownBy(() -> PartitionCheckpointCodec.decode(prefix))
-                    .isInstanceOf(IllegalArgumentException.class);
+        for (int end = 0; end < bytes.length; end++) {
+            disk.place(directory.resolve(CheckpointFile.NAME), Arrays.copyOf(bytes, end));
+            assertThatThrownBy(new CheckpointFile(disk, directory)::read).isInstanceOf(CorruptLogException.class);
         }
     }
 

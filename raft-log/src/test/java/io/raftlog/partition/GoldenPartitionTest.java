@@ -24,8 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Golden tests for the partition command and checkpoint formats of each cluster level, which must stay readable. Level
- * 2 adds transactions and changes nothing else.
+ * Golden tests for the partition command and checkpoint formats of each cluster level, which must stay readable.
  */
 class GoldenPartitionTest {
     private static final Map<String, PartitionLogCommand> COMMANDS = Map.of(
@@ -40,37 +39,30 @@ class GoldenPartitionTest {
             new ForgetProducers(4, 60));
 
     private static final String APPEND_WITH_TRANSACTIONS =
-            "02010000000000000003000000000000006400000002000003e80000000a0000002a0000018bcfe56800000000"
+            "01010000000000000003000000000000006400000002000003e80000000a0000002a0000018bcfe56800000000"
                     + "0000001267000100000007"
                     + "00000080000000010000002b0000018bcfe5680100000000000012680003ffffffff"
-                    + "00000002"
                     + "0000000000000000000000060000000000000000000000000000000000"
                     + "00000001000000000000000202000000000000005a0000000000000064";
 
     private static final String CHECKPOINT_WITH_TRANSACTION =
-            "524c4350000200000096fffffffffffffffe00000000000000030000000000000046000000000000007300000000"
-                    + "00000002000000020000000100000000000000000000000300000000000000640000000100000000000012670000"
-                    + "00000002000000000000000a00000000000000640000000a00000005000000000000006e00000001000000000000"
-                    + "0000000000060000000000000064ffffffffffffffff5eb2c200";
+            "524c504300010000003008031046187320022a0208012a0408031064321c08e7241a04100a18641a"
+                    + "06080a1005186e2207080610c80118012801523f6fc6";
 
     private static final String CHECKPOINT =
-            "524c435000010000006e0000000000000003000000000000004600000000000000730000000000000002000000"
-                    + "020000000100000000000000000000000300000000000000640000000100000000000012670000000000020000"
-                    + "00000000000a00000000000000640000000a00000005000000000000006e24887233";
+            "524c504300010000002708031046187320022a0208012a0408031064321308e7241a04100a18641a"
+                    + "06080a1005186e280159765cb1";
 
     @TempDir
     private Path directory;
 
     @Test
     void everyCommandIsReadAndWrittenAsBefore() {
-        COMMANDS.forEach((bytes, command) -> {
-            assertReadAndWritten(bytes, command, 1);
-            assertReadAndWritten(bytes, command, 2);
-        });
+        COMMANDS.forEach((bytes, command) -> assertReadAndWritten(bytes, command, 1));
     }
 
     @Test
-    void batchesOfTransactionsAreWrittenFromLevelTwoOn() {
+    void batchesOfTransactionsAreReadAndWrittenAsBefore() {
         var append = new AppendBatches(
                 3,
                 100,
@@ -80,10 +72,7 @@ class GoldenPartitionTest {
                         new BatchMeta(128, 1, 43, 1_700_000_000_001L, 4_712, (short) 3, -1)
                                 .in(new TransactionPart(2, new TransactionMarker(false, 90, 100)))));
 
-        assertReadAndWritten(APPEND_WITH_TRANSACTIONS, append, 2);
-        assertThatThrownBy(() -> PartitionLogCommandCodec.encode(append, 1))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("cannot be written at cluster level 1");
+        assertReadAndWritten(APPEND_WITH_TRANSACTIONS, append, 1);
     }
 
     private static void assertReadAndWritten(String hex, PartitionLogCommand command, int clusterLevel) {
@@ -96,12 +85,7 @@ class GoldenPartitionTest {
     @Test
     void aCheckpointIsReadAndWrittenAsAtItsLevel() throws Exception {
         assertReadAndWritten(CHECKPOINT, checkpoint(null), 1);
-        assertReadAndWritten(CHECKPOINT, checkpoint(null), 2);
-        assertReadAndWritten(CHECKPOINT_WITH_TRANSACTION, checkpoint(LatestTransaction.begunAt(100, 6)), 2);
-    }
 
-    @Test
-    void aNodeWithAStaleLevelStillCheckpointsTransactions() throws Exception {
         assertReadAndWritten(CHECKPOINT_WITH_TRANSACTION, checkpoint(LatestTransaction.begunAt(100, 6)), 1);
     }
 

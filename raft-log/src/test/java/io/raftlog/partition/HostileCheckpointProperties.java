@@ -20,7 +20,8 @@ class HostileCheckpointProperties {
     void aDamagedCheckpointIsDecodedOrRejected(@ForAll("checkpoints") byte[] bytes) {
         try {
             PartitionCheckpoint decoded = PartitionCheckpointCodec.decode(ByteBuffer.wrap(bytes));
-            assertThat(PartitionCheckpointCodec.encode(decoded)).isEqualTo(ByteBuffer.wrap(bytes));
+            assertThat(PartitionCheckpointCodec.decode(PartitionCheckpointCodec.encode(decoded)))
+                    .isEqualTo(decoded);
         } catch (IllegalArgumentException refused) {
             assertThat(refused).hasMessageMatching("(?s).+");
         }

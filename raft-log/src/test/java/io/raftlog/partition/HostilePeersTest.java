@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Empty;
+import io.raftlog.format.Format;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
@@ -399,7 +400,7 @@ class HostilePeersTest {
     }
 
     private static ByteBuffer encode(PartitionLogCommand command) {
-        return PartitionLogCommandCodec.encode(command, 2);
+        return PartitionLogCommandCodec.encode(command, Format.NEWEST_LEVEL);
     }
 
     private static ByteBuffer batch(long offset) {

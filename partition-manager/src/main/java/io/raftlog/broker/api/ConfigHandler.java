@@ -132,12 +132,6 @@ public final class ConfigHandler {
     public CompletableFuture<?> alterGroup(
             String groupId, ConfigChange change, boolean validateOnly, RequestMetadata request) {
         return request.freshImage().thenCompose(image -> {
-            if (image.level() < Commands.GROUP_CONFIGS_LEVEL) {
-                throw new RequestException(
-                        ErrorCode.INVALID_REQUEST,
-                        "groups have no settings at this cluster level",
-                        "raftlog cluster upgrade");
-            }
             ConfigChange.Delta delta = change.delta(image.groupConfigs().of(groupId), GroupSettings.definitions());
             requireName("group", groupId);
             return alterGroup(image, groupId, delta.set(), delta.unset(), validateOnly);

@@ -42,9 +42,6 @@ public final class ProduceHandler {
     /** A segment holds at most this many offsets, however few bytes they take. */
     private static final long SEGMENT_OFFSETS = Integer.MAX_VALUE;
 
-    /** The first cluster level at which every node accepts batches with offset gaps. */
-    private static final int COPIES_LEVEL = 2;
-
     /** The open transactions of producers. */
     @FunctionalInterface
     public interface OpenTransactions {
@@ -192,14 +189,7 @@ public final class ProduceHandler {
             return RequestException.invalid(batches.size() + " batches in one request, not 1 to " + MAX_COPIES)
                     .toFuture();
         }
-        int level = routing.image().level();
-        if (level < COPIES_LEVEL) {
-            return new RequestException(
-                            ErrorCode.LEVEL_TOO_LOW,
-                            "the cluster is at level " + level + ", and copies of records need level " + COPIES_LEVEL,
-                            "finish the upgrade first: raftlog cluster upgrade")
-                    .toFuture();
-        }
+
         return copyWithinSegmentLimit(id, batches);
     }
 

@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class AclAuthorizerTest {
@@ -42,13 +41,6 @@ class AclAuthorizerTest {
             new AuditLog(1, () -> now, text -> lines.addAll(text.lines().toList()));
     private final AclAuthorizer authorizer =
             new AclAuthorizer(node.images::latest, () -> mode, Set.of("User:root"), audit, () -> now);
-
-    @BeforeEach
-    void raiseLevel() {
-        node.propose(Commands.raiseLevel(
-                        Commands.ACCESS_LEVEL, node.images.latest().nodes().keySet()))
-                .join();
-    }
 
     @Test
     void eachModeDeniesWhatItPromises() {

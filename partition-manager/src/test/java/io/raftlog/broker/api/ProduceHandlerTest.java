@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.cluster.liveness.ReportedLeaders;
-import io.raftlog.format.Format;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
@@ -87,12 +86,6 @@ class ProduceHandlerTest {
         node.apply(Commands.alterTopic(
                 orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false, List.of()));
         ByteBuffer gap = EmptyBatch.spanning(0, 1_000_000, 0);
-        // An older node would treat this empty batch as corrupt, so it is refused until the cluster level is raised.
-        assertThat(MemoryNode.refusal(handler.copy(orders.partitionId(0), List.of(gap)))
-                        .code())
-                .isEqualTo(ErrorCode.LEVEL_TOO_LOW);
-        node.apply(Commands.raiseLevel(
-                Format.NEWEST_LEVEL, node.images.latest().nodes().keySet()));
 
         var result = handler.copy(orders.partitionId(0), List.of(gap, dated(CompressionCodec.GZIP, 0, 1)))
                 .join();
@@ -105,8 +98,7 @@ class ProduceHandlerTest {
 
     @Test
     void copiesThatSkipOffsetsAddABoundedNumberOfSegments() {
-        node.apply(Commands.raiseLevel(
-                Format.NEWEST_LEVEL, node.images.latest().nodes().keySet()));
+
         PartitionId id = orders.partitionId(0);
         List<ByteBuffer> gaps = Collections.nCopies(600, EmptyBatch.spanning(0, Integer.MAX_VALUE, 0));
 

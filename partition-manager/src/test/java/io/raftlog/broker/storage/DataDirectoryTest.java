@@ -71,22 +71,22 @@ class DataDirectoryTest {
     void aDirectoryOfANewerFormatIsRefused() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=7", "format=8"));
+        Files.writeString(identity, Files.readString(identity).replace("format.version=1", "format.version=2"));
 
         assertThat(refusal(Map.of()).message())
                 .contains(identity.toString())
-                .contains("format 8")
-                .contains("understands 7");
+                .contains("format 2")
+                .contains("understands 1");
     }
 
     @Test
     void aDirectoryOfAnEarlierFormatIsRefusedAndLeftUnchanged() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format=7", "format=5"));
+        Files.writeString(identity, Files.readString(identity).replace("format.version=1", "format=1"));
 
-        assertThat(refusal(Map.of()).toString()).contains("format 5", "raftlog backup", "raftlog restore");
-        assertThat(identity).content().contains("format=5");
+        assertThat(refusal(Map.of()).toString()).contains("development build", "raftlog backup", "raftlog restore");
+        assertThat(identity).content().contains("format=1");
     }
 
     @Test
@@ -94,7 +94,7 @@ class DataDirectoryTest {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
 
-        Files.writeString(identity, "format=7\n");
+        Files.writeString(identity, "format.version=1\n");
         assertThat(refusal(Map.of()).message()).contains("damaged");
 
         Files.delete(identity);

@@ -10,10 +10,10 @@ import java.nio.ByteBuffer;
  * any frame is parsed.
  */
 final class Preamble {
-    /** {@code RLRAFT}, and two bytes for the version. */
-    private static final long MAGIC = 0x524C_5241_4654_0000L;
+    /** {@code RLPEER}, and two bytes for the version. */
+    private static final long MAGIC = 0x524C_5045_4552_0000L;
 
-    private static final int VERSION = 2;
+    private static final int VERSION = 1;
 
     private Preamble() {}
 

@@ -213,9 +213,9 @@ class PeerConnectionTest {
                 listen((kind, payload) -> CompletableFuture.completedFuture(new Frame.Payload.Bytes(payload)));
         PeerConnection connection = connect(listener);
         byte[] http = "GET / HTTP/1.1\r\nHost: raft\r\n\r\n".getBytes(java.nio.charset.StandardCharsets.US_ASCII);
-        byte[] later = ByteBuffer.allocate(8).putLong(0x524C_5241_4654_0063L).array();
+        byte[] later = ByteBuffer.allocate(8).putLong(0x524C_5045_4552_0063L).array();
         byte[] hugeFrame = ByteBuffer.allocate(12)
-                .putLong(0x524C_5241_4654_0002L)
+                .putLong(0x524C_5045_4552_0001L)
                 .putInt(Integer.MAX_VALUE)
                 .array();
 

@@ -33,7 +33,7 @@ public final class RaftFrames {
     }
 
     static byte[] preamble() {
-        return "RLRAFT\0\2".getBytes(UTF_8);
+        return "RLPEER\0\1".getBytes(UTF_8);
     }
 
     /** Returns the preamble, and a handshake in which the caller claims to be a node of the cluster. */

@@ -309,7 +309,7 @@ public final class Survivor implements AutoCloseable {
     }
 
     private static ByteBuffer command(RecoveryOrder order) {
-        return MetadataCodec.encodeCommand(order.getCommand(), Commands.RECOVERY_LEVEL);
+        return MetadataCodec.encodeCommand(order.getCommand(), Commands.minLevel(order.getCommand()));
     }
 
     /**

@@ -125,12 +125,11 @@ public final class RepairController {
                         seen.leaders(),
                         fault.isPresent()),
                 new ArrayList<>());
-        if (image.level() >= Commands.REPAIR_LEVEL) {
-            endMaintenance(membership, seen, decision);
-            markUpOrReport(image, seen, decision);
-            markDown(expected, active.size(), fault, seen, decision);
-            balance(image, active, seen, decision);
-        }
+
+        endMaintenance(membership, seen, decision);
+        markUpOrReport(image, seen, decision);
+        markDown(expected, active.size(), fault, seen, decision);
+        balance(image, active, seen, decision);
         reportStalled(image, seen.nowMs(), decision);
         if (membership.movesPaused()) {
             decision.notices()

@@ -1,8 +1,6 @@
 package io.raftlog.broker.listener.kafka;
 
-import io.raftlog.metadata.Commands;
 import java.util.Map;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
@@ -26,33 +24,23 @@ import org.apache.kafka.server.common.TransactionVersion;
  * @param clusterLevel the cluster level in this node's copy of the metadata
  */
 record Features(int clusterLevel) {
-    private static final Map<String, Short> SUPPORTED = Map.of(
+    private static final Map<String, Short> SUPPORTED = new TreeMap<>(Map.of(
             MetadataVersion.FEATURE_NAME, MetadataVersion.IBP_4_3_IV0.featureLevel(),
             GroupVersion.FEATURE_NAME, GroupVersion.GV_1.featureLevel(),
             StreamsVersion.FEATURE_NAME, StreamsVersion.SV_1.featureLevel(),
-            TransactionVersion.FEATURE_NAME, TransactionVersion.TV_2.featureLevel());
-
-    private SortedMap<String, Short> finalized() {
-        SortedMap<String, Short> levels = new TreeMap<>(SUPPORTED);
-        if (clusterLevel < Commands.TRANSACTIONS_LEVEL) {
-            levels.remove(TransactionVersion.FEATURE_NAME);
-        }
-        return levels;
-    }
+            TransactionVersion.FEATURE_NAME, TransactionVersion.TV_2.featureLevel()));
 
     ApiVersionsResponseData addTo(ApiVersionsResponseData response) {
-        new TreeMap<>(SUPPORTED)
-                .forEach((name, level) -> response.supportedFeatures()
-                        .add(new SupportedFeatureKey()
-                                .setName(name)
-                                .setMinVersion(level)
-                                .setMaxVersion(level)));
-        finalized()
-                .forEach((name, level) -> response.finalizedFeatures()
-                        .add(new FinalizedFeatureKey()
-                                .setName(name)
-                                .setMinVersionLevel(level)
-                                .setMaxVersionLevel(level)));
+        SUPPORTED.forEach((name, level) -> response.supportedFeatures()
+                .add(new SupportedFeatureKey()
+                        .setName(name)
+                        .setMinVersion(level)
+                        .setMaxVersion(level)));
+        SUPPORTED.forEach((name, level) -> response.finalizedFeatures()
+                .add(new FinalizedFeatureKey()
+                        .setName(name)
+                        .setMinVersionLevel(level)
+                        .setMaxVersionLevel(level)));
         // Clients adopt the features with the highest epoch. The cluster level serves as the epoch, because it only
         // rises.
         return response.setFinalizedFeaturesEpoch(clusterLevel);
@@ -62,7 +50,7 @@ record Features(int clusterLevel) {
     UpdateFeaturesResponseData update(UpdateFeaturesRequest request) {
         var response = new UpdateFeaturesResponseData().setErrorMessage(null);
         for (FeatureUpdateKey update : request.data().featureUpdates()) {
-            short level = finalized().getOrDefault(update.feature(), (short) 0);
+            short level = SUPPORTED.getOrDefault(update.feature(), (short) 0);
             if (update.maxVersionLevel() != level) {
                 return new UpdateFeaturesResponseData()
                         .setErrorCode(Errors.INVALID_UPDATE_VERSION.code())
