@@ -126,7 +126,6 @@ class ArchitectureRules {
                         "io.raftlog.broker.group.hosted..",
                         "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.fault.hostile..",
-                        "io.raftlog.tools.bench.kafka..",
                         "io.raftlog.tools.kafka..",
                         "io.raftlog.verify.kafka..")
                 .and()

@@ -103,7 +103,6 @@ class CommandModelRules {
                         "raftlog bench produce",
                         "raftlog bench consume",
                         "raftlog bench e2e",
-                        "raftlog bench transactions",
                         "raftlog verify",
                         "raftlog verify history",
                         "raftlog server start",

@@ -134,24 +134,6 @@ class TransactionCommandsTest {
         }
     }
 
-    @Test
-    void theBenchmarkCommitsTheReportedNumberOfTransactions() {
-        TestStdio bench = TestStdio.create(folder, Map.of(), "");
-        assertThat(bench.run("bench", "transactions", "-b", cluster.kafkaServers(), "--producers", "2", "-n", "30"))
-                .as(bench.stderr())
-                .isZero();
-
-        assertThat(bench.stdout())
-                .containsPattern("30 committed · \\d+ transactions/s · p50 ")
-                .containsPattern("commits of another group · alone p50 .*\n  beside the transactions · p50 ");
-        // Each transaction has three records, and the benchmark adds three warm-up transactions. Poll, because a commit
-        // returns before its markers are written.
-        await().atMost(DEADLINE)
-                .untilAsserted(() -> assertThat(
-                                print("consume", "bench-6", "-e", "-o", "jsonl").lines())
-                        .hasSize(3 * (30 + 3)));
-    }
-
     private static KafkaProducer<String, String> till() {
         return new KafkaProducer<>(
                 Map.of("bootstrap.servers", cluster.kafkaServers(), "transactional.id", "till-1"),

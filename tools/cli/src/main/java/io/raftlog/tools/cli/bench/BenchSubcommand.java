@@ -57,7 +57,7 @@ abstract class BenchSubcommand extends Subcommand {
     }
 
     /** The partition count with which a missing topic is created; empty if the topic must exist. */
-    final OptionalInt partitionCount() {
+    private OptionalInt partitionCount() {
         if (partitions != null) {
             return OptionalInt.of(partitions);
         }

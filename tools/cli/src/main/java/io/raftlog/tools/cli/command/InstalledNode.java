@@ -117,15 +117,6 @@ public record InstalledNode(@Nullable Path file, Map<String, String> environment
                         .or(() -> files.authority().isPresent() ? Optional.empty() : files.raftCa()));
     }
 
-    /** The address of this node for Kafka's clients. Throws {@link CommandFailure} if it has no Kafka listener. */
-    String kafkaServers() {
-        return config().kafka()
-                .map(kafka -> connectable(kafka.listeners().get(0).listen()).toString())
-                .orElseThrow(() -> CommandFailure.usage(
-                        "this machine's node has no kafka.listen",
-                        "name the ports for Kafka clients:  -b HOST:PORT,.."));
-    }
-
     /** Returns the address that a client on this machine uses to connect to the given listen address. */
     public static NodeAddress connectable(NodeAddress listen) {
         return listen.isWildcard() ? new NodeAddress("127.0.0.1", listen.port()) : listen;

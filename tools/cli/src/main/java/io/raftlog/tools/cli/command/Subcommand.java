@@ -281,17 +281,6 @@ public abstract class Subcommand implements Callable<Integer> {
         return target().get(Profile.Key.BOOTSTRAP_SERVERS).orElse("");
     }
 
-    /** The bootstrap servers for Kafka's clients. */
-    protected final String kafkaServers() {
-        if (namedServers().isEmpty() && namedProfile().or(this::profileInUse).isPresent()) {
-            throw CommandFailure.usage(
-                    "a profile has no addresses for Kafka's clients", "give both:  --profile NAME -b HOST:PORT,..");
-        }
-        return namedServers()
-                .or(() -> installedNode().map(InstalledNode::kafkaServers))
-                .orElseGet(() -> runningLocalCluster().kafkaServers());
-    }
-
     /** The settings with which Kafka's Java client uses TLS and logs in; empty if it needs neither. */
     protected final Map<String, String> kafkaSettings() throws IOException {
         try {
