@@ -1,7 +1,6 @@
 package io.raftlog.client;
 
 import java.time.Duration;
-import java.util.concurrent.Flow;
 
 /** Settings of a new consumer. Confined to one thread. */
 public interface ConsumerBuilder<K, V> {
@@ -90,11 +89,4 @@ public interface ConsumerBuilder<K, V> {
      * of later records in its partition is not committed. Requires {@link #group} and {@link #topics}.
      */
     Subscription process(RecordProcessor<K, V> processor, ProcessOptions options);
-
-    /**
-     * Returns a publisher of the group's records. Each subscriber joins the group as a separate member and receives the
-     * records of each partition in order. A record counts as processed when {@code onNext} returns, and {@code onNext}
-     * may block. Requires {@link #group} and {@link #topics}.
-     */
-    Flow.Publisher<ConsumerRecord<K, V>> publisher();
 }

@@ -15,18 +15,15 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -291,53 +288,5 @@ class HandlerTest extends BillingGroup {
         assertThatThrownBy(
                         () -> client.consumer(Serdes.string(), Serdes.string()).handle(record -> {}, AT_ONCE))
                 .isInstanceOf(IllegalStateException.class);
-    }
-
-    @Test
-    void aSubscriberGetsAsManyRecordsAsItRequestsInOrder() {
-        produce(0, "a", "1", "2", "3", "4");
-        Collecting subscriber = new Collecting();
-        member().publisher().subscribe(subscriber);
-        subscriber.upstream().request(3);
-
-        awaitHandled(3);
-        await().untilAsserted(() -> assertThat(coordinator.committed(id(0))).contains(3L));
-        assertThat(handled).containsExactly("1", "2", "3");
-        subscriber.upstream().request(1);
-        awaitHandled(4);
-        subscriber.upstream().cancel();
-
-        await().until(() -> coordinator.members().isEmpty());
-        assertThat(coordinator.committed(id(0))).contains(4L);
-        assertThat(subscriber.ends).isEmpty();
-    }
-
-    private final class Collecting implements Flow.Subscriber<ConsumerRecord<String, String>> {
-        private final List<String> ends = Collections.synchronizedList(new ArrayList<>());
-        private Flow.@Nullable Subscription subscription;
-
-        @Override
-        public void onSubscribe(Flow.Subscription given) {
-            subscription = given;
-        }
-
-        Flow.Subscription upstream() {
-            return Objects.requireNonNull(subscription);
-        }
-
-        @Override
-        public void onNext(ConsumerRecord<String, String> record) {
-            handled.add(record.value());
-        }
-
-        @Override
-        public void onError(Throwable thrown) {
-            ends.add(thrown.toString());
-        }
-
-        @Override
-        public void onComplete() {
-            ends.add("complete");
-        }
     }
 }

@@ -20,7 +20,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Function;
 
 /**
  * Runs a record handler on a pool of worker threads.
@@ -50,7 +49,6 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     private final RecordHandler<K, V> handler;
     private final Results<K, V> results;
     private final HandlerOptions options;
-    private final Function<ConsumerRecord<K, V>, Object> laneOf;
     private final ClientTimer timer;
     private final KeyOrderedQueue<ConsumerRecord<K, V>> work;
     private final ExecutorService workers;
@@ -58,31 +56,21 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     private volatile Runnable progressed = () -> {};
 
     // The fields below and the work queue are guarded by this object's monitor.
-    private long permits;
     private boolean stopped;
     private long retryAtNanos;
     private boolean retryScheduled;
 
-    /**
-     * Creates the dispatcher for a handler. No thread is started until the first record is delivered.
-     *
-     * @param laneOf gives the ordering key of a record; records of a partition with equal keys are processed in order
-     * @param permits how many records may be started before {@link #permit} is called
-     */
+    /** Creates the dispatcher for a handler. No thread is started until the first record is delivered. */
     HandlerProcessing(
             String groupId,
             RecordHandler<K, V> handler,
             Results<K, V> results,
             HandlerOptions options,
-            Function<ConsumerRecord<K, V>, Object> laneOf,
-            long permits,
             ClientTimer timer) {
         this.name = "raftlog-handler-" + groupId + "-" + THREAD_IDS.incrementAndGet();
         this.handler = handler;
         this.results = results;
         this.options = options;
-        this.laneOf = laneOf;
-        this.permits = permits;
         this.timer = timer;
         this.work = new KeyOrderedQueue<>(options.concurrency());
         this.workers = Executors.newFixedThreadPool(options.concurrency(), DaemonThreads.named(name));
@@ -102,7 +90,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
      * Returns the key by which records are ordered: the record's own key, or one shared constant for all records
      * without a key.
      */
-    static Object keyOf(ConsumerRecord<?, ?> record) {
+    private static Object keyOf(ConsumerRecord<?, ?> record) {
         byte[] key = record.keyBytes();
         return key == null ? "no key" : ByteBuffer.wrap(key);
     }
@@ -115,31 +103,23 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         progressed = action;
     }
 
-    synchronized void permit(long more) {
-        permits = permits + more < 0 ? Long.MAX_VALUE : permits + more;
-        dispatch();
-    }
-
     @Override
     public void onPollStart() {}
 
     @Override
     public synchronized void delivered(ConsumerRecords<K, V> records) {
         for (ConsumerRecord<K, V> record : records) {
-            work.add(record.topicPartition(), record.offset(), laneOf.apply(record), record);
+            work.add(record.topicPartition(), record.offset(), keyOf(record), record);
         }
         dispatch();
     }
 
     private synchronized void dispatch() {
-        while (!stopped && permits > 0) {
+        while (!stopped) {
             Optional<Task<ConsumerRecord<K, V>>> next = work.next(timer.clock().nanoTime());
             if (next.isEmpty()) {
                 scheduleRetry();
                 return;
-            }
-            if (permits != Long.MAX_VALUE) {
-                permits--;
             }
             workers.execute(() -> run(next.get()));
         }
@@ -182,9 +162,6 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
                 && task.attempts() <= options.retryDelays().size()) {
             Duration delay = options.retryDelays().get(task.attempts() - 1);
             synchronized (this) {
-                // Permits limit how many records may be started, but every attempt takes one. Return the failed
-                // attempt's permit, so that a retried record counts only once.
-                permits = permits == Long.MAX_VALUE ? permits : permits + 1;
                 work.park(task, timer.clock().nanoTime(), delay.toNanos());
             }
             settled(task.partition());

@@ -2,7 +2,6 @@ package io.raftlog.client.internal;
 
 import io.raftlog.client.Consumer;
 import io.raftlog.client.ConsumerBuilder;
-import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.HandlerOptions;
 import io.raftlog.client.OnTruncated;
 import io.raftlog.client.ProcessOptions;
@@ -24,7 +23,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Flow;
 import java.util.function.Function;
 
 /** Validates each setting when it is set, and their combination when the consumer is built. */
@@ -193,8 +191,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
         requireGroupWithTopics();
         DeadLetters<K, V> deadLetters = new DeadLetters<>(router, groupId, handling.deadLetterTopic());
         try {
-            var work = new HandlerProcessing<K, V>(
-                    groupId, handler, deadLetters, handling, HandlerProcessing::keyOf, Long.MAX_VALUE, router.timer());
+            var work = new HandlerProcessing<K, V>(groupId, handler, deadLetters, handling, router.timer());
             return subscription(work, groupOptions(), deadLetters).begin();
         } catch (RuntimeException e) {
             deadLetters.close();
@@ -213,14 +210,8 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
                     new RecordEncoder<>(keys, values, RecordEncoder.BY_KEY, sender::stickyPartition),
                     groupId,
                     options.handling().deadLetterTopic());
-            var work = new HandlerProcessing<K, V>(
-                    groupId,
-                    output,
-                    output,
-                    options.handling(),
-                    HandlerProcessing::keyOf,
-                    Long.MAX_VALUE,
-                    router.timer());
+            var work = new HandlerProcessing<K, V>(groupId, output, output, options.handling(), router.timer());
+
             Function<GroupCommits, OffsetCommits> transactional = commits -> new TransactionalCommits(
                     commits, output, sender, router.metadata(), work.stopRequested()::completeExceptionally, executor);
             return subscription(
@@ -232,13 +223,6 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
         }
     }
 
-    @Override
-    public Flow.Publisher<ConsumerRecord<K, V>> publisher() {
-        requireGroupWithTopics();
-        GroupOptions options = groupOptions();
-        return new RecordPublisher<>(groupId, router.timer(), work -> subscription(work, options, () -> {}));
-    }
-
     private HandlerSubscription<K, V> subscription(
             HandlerProcessing<K, V> work, GroupOptions options, AutoCloseable resource) {
         // The subscription closes its consumer, so the consumer is not added to the resources that the client closes.
@@ -248,13 +232,11 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
 
     private void requireGroupWithTopics() {
         if (groupId.isEmpty() || topics.isEmpty()) {
-            throw new IllegalStateException(
-                    "handle(..), process(..) and publisher() need both group(..) and topics(..)");
+            throw new IllegalStateException("handle(..) and process(..) need both group(..) and topics(..)");
         }
         if (commitInterval.isZero()) {
             throw new IllegalStateException(
-                    "commitManually() cannot be combined with handle(..), process(..) or publisher(): they commit"
-                            + " automatically");
+                    "commitManually() cannot be combined with handle(..) or process(..): they commit automatically");
         }
     }
 
