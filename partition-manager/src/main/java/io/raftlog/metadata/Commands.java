@@ -51,7 +51,6 @@ public final class Commands {
     /** The lowest cluster level at which a command may be proposed. Below it, some nodes may not understand it. */
     public static int minLevel(Command command) {
         return switch (command.getCommandCase()) {
-
             // The level is raised one step at a time, so the cluster must be at the preceding level. The exception is a
             // new cluster without nodes, which may start at any level.
             case RAISE_LEVEL ->
@@ -107,13 +106,6 @@ public final class Commands {
                         .putAllConfigs(configs)
                         .setCreatedAtMs(createdAtMs)
                         .addAllAssignments(assignedNodes(assignments)))
-                .build();
-    }
-
-    /** Returns a copy of a {@link #createTopic} command that also identifies the client that creates the topic. */
-    public static Command createdBy(TopicCreator creator, Command createTopic) {
-        return createTopic.toBuilder()
-                .setCreateTopic(createTopic.getCreateTopic().toBuilder().setCreator(creator.toLong()))
                 .build();
     }
 

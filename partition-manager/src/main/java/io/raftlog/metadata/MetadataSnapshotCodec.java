@@ -172,7 +172,6 @@ final class MetadataSnapshotCodec {
                 .setReplicationFactor(topic.replicationFactor())
                 .putAllConfigs(topic.configs())
                 .setCreatedAtMs(topic.createdAtMs())
-                .setCreator(topic.creator().toLong())
                 .setOwner(topic.owner());
         topic.partitions()
                 .forEach(partition ->
@@ -190,7 +189,6 @@ final class MetadataSnapshotCodec {
                         .toList(),
                 new TreeMap<>(topic.getConfigsMap()),
                 topic.getCreatedAtMs(),
-                TopicCreator.fromLong(topic.getCreator()),
                 topic.getOwner());
     }
 

@@ -31,7 +31,6 @@ public record RegisteredTopic(
         List<PartitionAssignment> partitions,
         SortedMap<String, String> configs,
         long createdAtMs,
-        TopicCreator creator,
         String owner) {
     public RegisteredTopic {
         partitions = List.copyOf(partitions);
@@ -102,19 +101,19 @@ public record RegisteredTopic(
     }
 
     RegisteredTopic withConfigs(SortedMap<String, String> newConfigs) {
-        return new RegisteredTopic(id, name, replicationFactor, partitions, newConfigs, createdAtMs, creator, owner);
+        return new RegisteredTopic(id, name, replicationFactor, partitions, newConfigs, createdAtMs, owner);
     }
 
     /** @param changed the new replicas, by partition number */
     RegisteredTopic withReplicas(Map<Integer, PartitionAssignment> changed) {
         List<PartitionAssignment> all = new ArrayList<>(partitions);
         changed.forEach(all::set);
-        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, creator, owner);
+        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, owner);
     }
 
     RegisteredTopic withMorePartitions(List<PartitionAssignment> added, String newOwner) {
         List<PartitionAssignment> all = new ArrayList<>(partitions);
         all.addAll(added);
-        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, creator, newOwner);
+        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, newOwner);
     }
 }

@@ -60,7 +60,6 @@ final class TopicDecisions {
                 placed,
                 new TreeMap<>(command.getConfigsMap()),
                 command.getCreatedAtMs(),
-                TopicCreator.fromLong(command.getCreator()),
                 command.getOwner()));
         return draft.done();
     }

@@ -178,12 +178,10 @@ class MetadataProperties {
                         Arbitraries.integers().between(0, 7),
                         Arbitraries.of(1, 1, 3, 3, 2, 5),
                         configs)
-                .as((id, name, partitions, factor, set) -> Commands.createdBy(
-                        new TopicCreator(factor, -partitions),
-                        Commands.placedFor(
-                                partitions % 2 == 0 ? "User:a" : "",
-                                List.of(),
-                                Commands.createTopic(id, name, partitions, factor, set, 17, List.of()))));
+                .as((id, name, partitions, factor, set) -> Commands.placedFor(
+                        partitions % 2 == 0 ? "User:a" : "",
+                        List.of(),
+                        Commands.createTopic(id, name, partitions, factor, set, 17, List.of())));
         Arbitrary<Command> alter = Combinators.combine(
                         topicIds, configs, Arbitraries.integers().between(0, 9), Arbitraries.of(true, false))
                 .as((id, set, partitions, accept) ->

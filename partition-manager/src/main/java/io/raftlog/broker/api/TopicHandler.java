@@ -9,7 +9,6 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
-import io.raftlog.metadata.TopicCreator;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
@@ -22,7 +21,6 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -81,9 +79,6 @@ public final class TopicHandler {
                         request.getConfigsMap(),
                         clock.millis(),
                         assignments));
-        var creator = new TopicCreator(
-                Objects.hash(caller.principal(), caller.address()),
-                caller.connection().hashCode());
         CompletableFuture<MetadataImage> created = capacity.admit(
                 metadata.image(),
                 request.getName(),
@@ -91,7 +86,7 @@ public final class TopicHandler {
                 request.getConfigsMap(),
                 () -> request.getDryRun()
                         ? metadata.change(command, /* dryRun= */ true)
-                        : createSerially(request.getName(), Commands.createdBy(creator, command)));
+                        : createSerially(request.getName(), command));
         return created.thenApply(image -> {
             RegisteredTopic topic = image.topic(id)
                     .orElseThrow(() -> new RequestException(

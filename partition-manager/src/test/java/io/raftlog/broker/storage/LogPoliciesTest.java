@@ -6,7 +6,6 @@ import io.raftlog.log.CompactionPolicy;
 import io.raftlog.log.LogPolicy;
 import io.raftlog.log.RetentionPolicy;
 import io.raftlog.metadata.RegisteredTopic;
-import io.raftlog.metadata.TopicCreator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -54,7 +53,6 @@ class LogPoliciesTest {
     }
 
     private static RegisteredTopic topic(Map<String, String> configs) {
-        return new RegisteredTopic(
-                UUID.randomUUID(), "t", 1, List.of(), new TreeMap<>(configs), 0, TopicCreator.UNKNOWN, "");
+        return new RegisteredTopic(UUID.randomUUID(), "t", 1, List.of(), new TreeMap<>(configs), 0, "");
     }
 }

@@ -1,14 +1,10 @@
 package io.raftlog.broker.cluster.placement;
 
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.RegisteredTopic;
-import io.raftlog.metadata.TopicCreator;
 import io.raftlog.model.PartitionId;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -18,7 +14,7 @@ import java.util.stream.Stream;
  * Holds the replicas that a node still has to open or delete, and chooses the next step.
  *
  * <p>A deletion precedes each opening, so the number of replicas on the node does not grow while obsolete ones remain.
- * Three sort orders take turns to choose the next replica to open. A <i>round</i> is one turn of each order. The orders
+ * Two sort orders take turns to choose the next replica to open. A <i>round</i> is one turn of each order. The orders
  * depend only on the metadata, so all nodes open a partition at about the same time, which lets its replicas elect a
  * leader.
  *
@@ -34,13 +30,7 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
         PartitionId partition();
     }
 
-    /**
-     * @param hostLoad how many of the cluster's new partitions were requested by the client host that created this
-     *     topic
-     * @param connectionLoad how many of the cluster's new partitions were requested on the connection that created this
-     *     topic
-     */
-    record Open(PartitionId partition, long createdAtMs, int hostLoad, int connectionLoad) implements Step {}
+    record Open(PartitionId partition, long createdAtMs) implements Step {}
 
     record Delete(PartitionId partition) implements Step {}
 
@@ -53,22 +43,12 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
             Comparator.comparingLong(Open::createdAtMs).thenComparing(BY_ID);
 
     /**
-     * Opens the replicas of the newest topics first. A new topic can then overtake a backlog of older topics, even if
-     * all were created through the same host and connection.
+     * Opens the replicas of the newest topics first. A new topic can then overtake a backlog of older topics.
      */
     private static final Comparator<Open> NEWEST_FIRST =
             Comparator.comparingLong(Open::createdAtMs).reversed().thenComparing(BY_ID);
 
-    /**
-     * Prefers the topics of the client with the fewest new partitions, so that a client that keeps creating topics does
-     * not starve other clients.
-     */
-    private static final Comparator<Open> LEAST_LOADED_CREATOR_FIRST = Comparator.comparingInt(Open::hostLoad)
-            .thenComparingInt(Open::connectionLoad)
-            .thenComparing(OLDEST_FIRST);
-
-    private static final List<Comparator<Open>> ORDERS =
-            List.of(LEAST_LOADED_CREATOR_FIRST, NEWEST_FIRST, OLDEST_FIRST);
+    private static final List<Comparator<Open>> ORDERS = List.of(NEWEST_FIRST, OLDEST_FIRST);
 
     /**
      * @param missing the partitions of {@code image} whose replicas must be opened
@@ -76,23 +56,8 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
      */
     static ReplicaBacklog of(
             MetadataImage image, Collection<PartitionId> missing, Collection<PartitionId> obsolete, int free) {
-        Map<Integer, Integer> hostLoads = new HashMap<>();
-        Map<TopicCreator, Integer> connectionLoads = new HashMap<>();
-        for (PartitionId blank : image.membership().blank().keySet()) {
-            image.topic(blank.topicId()).map(RegisteredTopic::creator).ifPresent(creator -> {
-                hostLoads.merge(creator.host(), 1, Integer::sum);
-                connectionLoads.merge(creator, 1, Integer::sum);
-            });
-        }
         List<Open> openings = missing.stream()
-                .map(id -> {
-                    RegisteredTopic topic = image.topic(id.topicId()).orElseThrow();
-                    return new Open(
-                            id,
-                            topic.createdAtMs(),
-                            hostLoads.getOrDefault(topic.creator().host(), 0),
-                            connectionLoads.getOrDefault(topic.creator(), 0));
-                })
+                .map(id -> new Open(id, image.topic(id.topicId()).orElseThrow().createdAtMs()))
                 .toList();
         return new ReplicaBacklog(openings, obsolete.stream().map(Delete::new).toList(), free, 0, 0);
     }
@@ -120,7 +85,7 @@ record ReplicaBacklog(List<Open> missing, List<Delete> obsolete, int free, int o
     }
 
     /**
-     * Whether each of the three sort orders has opened a replica, or more than three replicas were deleted. From then
+     * Whether each sort order has opened a replica, or more than two replicas were deleted. From then
      * on, a backlog from newer metadata may replace this one.
      */
     boolean hasCompletedRound() {

@@ -7,7 +7,6 @@ import io.raftlog.broker.cluster.placement.ReplicaBacklog.Open;
 import io.raftlog.broker.cluster.placement.ReplicaBacklog.Step;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.RegisteredTopic;
-import io.raftlog.metadata.TopicCreator;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,8 +22,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
 class ReplicaBacklogProperties {
-    private static final int OPENINGS_PER_ROUND = 3;
-    private static final TopicCreator FLOODER = new TopicCreator(1, 1);
+    private static final int OPENINGS_PER_ROUND = 2;
 
     /**
      * A simulated node that rebuilds its {@code ReplicaBacklog} after every round, as a real node does while the
@@ -40,10 +38,9 @@ class ReplicaBacklogProperties {
             random = new Random(seed);
         }
 
-        List<PartitionId> create(TopicCreator creator, int partitions) {
+        List<PartitionId> create(int partitions) {
             UUID id = PartitionId.toTopicId(new UUID(random.nextLong(), 0));
-            metadata.apply(Commands.createdBy(
-                    creator, Commands.createTopic(id, id.toString(), partitions, 1, Map.of(), ++nowMs, List.of())));
+            metadata.apply(Commands.createTopic(id, id.toString(), partitions, 1, Map.of(), ++nowMs, List.of()));
             RegisteredTopic topic = metadata.image().topic(id).orElseThrow();
             List<PartitionId> ids =
                     IntStream.range(0, partitions).mapToObj(topic::partitionId).toList();
@@ -52,10 +49,10 @@ class ReplicaBacklogProperties {
         }
 
         /** Creates a hundred partitions, as one topic or as many. */
-        void flood(TopicCreator creator) {
+        void flood() {
             int partitions = List.of(1, 4, 100).get(random.nextInt(3));
             for (int i = 0; i < 100 / partitions; i++) {
-                create(creator, partitions);
+                create(partitions);
             }
         }
 
@@ -74,32 +71,12 @@ class ReplicaBacklogProperties {
     }
 
     @Property(tries = 50)
-    void aTopicDoesNotWaitForEarlierOnesEvenOfTheSameCreator(
-            @ForAll long seed, @ForAll @IntRange(min = 1, max = 6) int partitions) {
+    void aTopicDoesNotWaitForEarlierOnes(@ForAll long seed, @ForAll @IntRange(min = 1, max = 6) int partitions) {
         Node node = new Node(seed);
-        node.flood(FLOODER);
-        List<PartitionId> own = node.create(FLOODER, partitions);
+        node.flood();
+        List<PartitionId> own = node.create(partitions);
 
         own.forEach(partition -> node.round());
-
-        assertThat(node.missing).doesNotContainAnyElementsOf(own);
-    }
-
-    @Property(tries = 50)
-    void aTopicDoesNotWaitForAClientThatKeepsCreatingTopics(
-            @ForAll long seed, @ForAll @IntRange(min = 1, max = 6) int partitions, @ForAll boolean sameHost) {
-        Node node = new Node(seed);
-        // If the flooding client is on another host, it uses a new connection for each topic. That must not gain it
-        // priority.
-        for (int i = 0; i < 30; i++) {
-            node.create(sameHost ? FLOODER : new TopicCreator(FLOODER.host(), i), 1);
-        }
-        List<PartitionId> own = node.create(new TopicCreator(sameHost ? FLOODER.host() : 2, -1), partitions);
-
-        for (int round = 0; round < partitions; round++) {
-            node.create(FLOODER, 2 * OPENINGS_PER_ROUND);
-            node.round();
-        }
 
         assertThat(node.missing).doesNotContainAnyElementsOf(own);
     }
@@ -108,11 +85,11 @@ class ReplicaBacklogProperties {
     void aLargeTopicIsOpenedAlthoughSmallOnesKeepArriving(
             @ForAll long seed, @ForAll @IntRange(min = 2, max = 20) int partitions) {
         Node node = new Node(seed);
-        List<PartitionId> large = node.create(FLOODER, partitions);
+        List<PartitionId> large = node.create(partitions);
 
         for (int round = 0; round < partitions; round++) {
             for (int i = 0; i < OPENINGS_PER_ROUND; i++) {
-                node.create(new TopicCreator(node.random.nextInt(), 0), 1);
+                node.create(1);
             }
             node.round();
         }
@@ -160,7 +137,7 @@ class ReplicaBacklogProperties {
         Node node = new Node(seed);
         for (int topics = node.random.nextInt(8); topics > 0; topics--) {
             node.nowMs = node.random.nextInt(3);
-            node.create(new TopicCreator(node.random.nextInt(2), node.random.nextInt(2)), 1 + node.random.nextInt(4));
+            node.create(1 + node.random.nextInt(4));
         }
         return node;
     }

@@ -137,7 +137,7 @@ class ReplicaReconcilerTest {
         };
 
         reconciler.reconcile(metadata.image());
-        assertThat(groups.members).hasSize(held - 4);
+        assertThat(groups.members).hasSize(held - 3);
 
         reconciler.reconcile(metadata.image());
         assertThat(groups.members.keySet())

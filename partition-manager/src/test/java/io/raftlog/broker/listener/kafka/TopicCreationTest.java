@@ -116,19 +116,6 @@ class TopicCreationTest {
         assertThat(results).map(this::await).containsExactly(Errors.INVALID_REPLICATION_FACTOR, Errors.NONE);
     }
 
-    @Test
-    void theMetadataTellsCreatorsApartByTheirConnection() {
-        create(CALLER, "first", 3, NO_WAIT);
-        create(CALLER, "second", 3, NO_WAIT);
-        create(Caller.anonymous(CALLER.address(), "b"), "other", 3, NO_WAIT);
-
-        assertThat(topic("first").creator())
-                .isEqualTo(topic("second").creator())
-                .isNotEqualTo(topic("other").creator());
-        assertThat(topic("first").creator().host())
-                .isEqualTo(topic("other").creator().host());
-    }
-
     private CompletableFuture<Errors> create(Caller caller, String name, int replicas, int timeoutMs) {
         var request = new CreateTopicsRequestData().setTimeoutMs(timeoutMs);
         request.topics()
