@@ -9,6 +9,7 @@ import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
+import io.raftlog.common.ThrottledLog;
 import io.raftlog.metadata.access.AccessImage;
 import io.raftlog.metadata.access.AccessRules;
 import io.raftlog.metadata.access.User;
@@ -106,7 +107,7 @@ public final class Logins implements AutoCloseable {
     private final LoginThrottle throttle;
     private final Passwords passwords = new Passwords();
     private final Optional<Tokens> tokens;
-    private final RejectionLog log = new RejectionLog(LOG::warn, System::nanoTime);
+    private final ThrottledLog log = new ThrottledLog(LOG::warn, System::nanoTime);
     private final Set<Session> sessions = ConcurrentHashMap.newKeySet();
 
     /** @param clock the machine's time, by which tokens and certificates expire */
@@ -331,8 +332,12 @@ public final class Logins implements AutoCloseable {
     }
 
     private void report(Caller stranger, String user, String mechanism, Rejection rejection, String detail) {
-        log.report(stranger.address(), stranger.listener(), user, rejection, detail);
+        warn(stranger, user, rejection, detail);
         audit.loginFailed(stranger, user, mechanism, rejection.cause());
+    }
+
+    private void warn(Caller client, String user, Rejection rejection, String detail) {
+        log.log(rejection, List.of(client.address(), user), () -> rejection.logLine(client, user, detail));
     }
 
     /** @param isCaTrusted whether the CA of the login's certificate is still trusted, if it has one */
@@ -382,9 +387,7 @@ public final class Logins implements AutoCloseable {
     public Duration maintain() {
         for (Session session : sessions) {
             Caller caller = session.caller();
-            session.endIfInvalid()
-                    .ifPresent(reason -> log.report(
-                            caller.address(), caller.listener(), caller.user(), Rejection.SESSION_ENDED, reason));
+            session.endIfInvalid().ifPresent(reason -> warn(caller, caller.user(), Rejection.SESSION_ENDED, reason));
         }
         passwords.retain(access.get());
         tokens.ifPresent(issuer -> issuer.keys().refresh());

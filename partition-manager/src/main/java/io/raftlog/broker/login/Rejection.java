@@ -2,7 +2,9 @@ package io.raftlog.broker.login;
 
 import static io.raftlog.protocol.ErrorCode.AUTHENTICATION_FAILED;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 
 /** Why a client is not let in. The operator learns the cause. The client learns nothing about what exists. */
@@ -49,6 +51,8 @@ public enum Rejection {
         static final String SEE_LOG = "the node's log has the reason";
     }
 
+    private static final int MAX_DETAIL_LENGTH = 300;
+
     private final String cause;
     private final ErrorCode code;
     private final String message;
@@ -69,5 +73,19 @@ public enum Rejection {
     /** What the client is told, where its protocol allows that. */
     Refusal refusal() {
         return new Refusal(code, message, hint);
+    }
+
+    /**
+     * Tells the operator why a client is not let in.
+     *
+     * @param user the name that the client has claimed; empty if none
+     * @param detail may contain text of the client
+     */
+    String logLine(Caller client, String user, String detail) {
+        String shown = detail.length() <= MAX_DETAIL_LENGTH ? detail : detail.substring(0, MAX_DETAIL_LENGTH) + "…";
+        return "turned away the client at " + client.address().getHostAddress() + " on listener " + client.listener()
+                + (user.isEmpty() ? "" : " as user \"" + Names.printable(user) + "\"")
+                + ": " + cause()
+                + (shown.isEmpty() ? "" : ": " + Names.escaped(shown));
     }
 }

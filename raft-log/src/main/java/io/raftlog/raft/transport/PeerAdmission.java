@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.common.ThrottledLog;
 import io.raftlog.raft.ClusterNodes;
 import java.io.IOException;
 import java.time.Duration;
@@ -27,7 +28,7 @@ final class PeerAdmission {
     private final PeerTls tls;
 
     /** Refusals are logged at INFO level, because they are normal while a node joins. */
-    private final ThrottledLog refusals = new ThrottledLog(LOG::info);
+    private final ThrottledLog refusals = new ThrottledLog(LOG::info, System::nanoTime);
 
     PeerAdmission(ClusterNodes nodes, RaftServer server) {
         this.nodes = nodes;

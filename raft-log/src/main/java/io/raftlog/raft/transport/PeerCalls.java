@@ -1,6 +1,7 @@
 package io.raftlog.raft.transport;
 
 import io.raftlog.common.Futures;
+import io.raftlog.common.ThrottledLog;
 import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.MatchedCommit;
@@ -69,7 +70,7 @@ final class PeerCalls implements PeerListener.Handshakes {
             new MapMaker().weakKeys().makeMap();
 
     private final LeaderConfirmations leaders;
-    private final ThrottledLog invalid = new ThrottledLog(LOG::warn);
+    private final ThrottledLog invalid = new ThrottledLog(LOG::warn, System::nanoTime);
 
     /** @param blockingExecutor runs the calls that may block. Such a call fails if the executor has no free thread */
     PeerCalls(

@@ -7,6 +7,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
+import io.raftlog.common.ThrottledLog;
 import io.raftlog.protocol.MessageEntries;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
@@ -64,7 +65,7 @@ final class PeerMethods implements PeerPort {
     private final Peers peers;
     private final PeerAdmission admission;
     private final Object largeRequestLock = new Object();
-    private final ThrottledLog failures = new ThrottledLog(LOG::warn);
+    private final ThrottledLog failures = new ThrottledLog(LOG::warn, System::nanoTime);
     private final Map<String, Calls<?, ?>> calls = new ConcurrentHashMap<>();
     private final Map<String, Streams<?, ?>> streams = new ConcurrentHashMap<>();
 

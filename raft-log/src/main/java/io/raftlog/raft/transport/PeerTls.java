@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.common.ThrottledLog;
 import io.raftlog.common.Throwables;
 import io.raftlog.protocol.Names;
 import io.raftlog.raft.PeerSecurity;
@@ -64,7 +65,7 @@ final class PeerTls {
     private final PeerSecurity security;
     private final HostResolver resolver = new HostResolver(InetAddress::getByName);
     private final HandshakeLimiter limiter = new HandshakeLimiter(System::nanoTime);
-    private final ThrottledLog refusals = new ThrottledLog(LOG::warn);
+    private final ThrottledLog refusals = new ThrottledLog(LOG::warn, System::nanoTime);
 
     /** The plain connections of a node with keys, which it must close when the cluster requires TLS. */
     private final Set<Socket> plain = ConcurrentHashMap.newKeySet();

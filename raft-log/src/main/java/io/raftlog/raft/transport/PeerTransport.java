@@ -3,6 +3,7 @@ package io.raftlog.raft.transport;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.common.ThrottledLog;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.PeerPort;
@@ -108,7 +109,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final PeerAdmission admission;
     private final Peers peers;
     private final PeerMethods methods;
-    private final ThrottledLog invalidReplies = new ThrottledLog(LOG::warn);
+    private final ThrottledLog invalidReplies = new ThrottledLog(LOG::warn, System::nanoTime);
     private final Map<RaftGroupId, HeartbeatRounds> rounds = new ConcurrentHashMap<>();
     private final Map<RaftGroupId, GrantedVotes> granted = new ConcurrentHashMap<>();
     private final Map<RaftPeerId, Executor> replies = new ConcurrentHashMap<>();

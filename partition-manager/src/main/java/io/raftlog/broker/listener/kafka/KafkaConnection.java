@@ -12,6 +12,7 @@ import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.SlotPool.Slot;
+import io.raftlog.common.ThrottledLog;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -98,7 +99,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     private final @Nullable KafkaLogin sasl;
 
     private final KafkaApis apis;
-    private final ClientErrorLog errorLog;
+    private final ThrottledLog errorLog;
     private final RequestFrames frames;
     private final Slot slot;
     private final MemoryPool responses;
@@ -148,7 +149,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             Caller caller,
             @Nullable KafkaLogin sasl,
             KafkaApis apis,
-            ClientErrorLog errorLog,
+            ThrottledLog errorLog,
             RequestFrames frames,
             Slot slot,
             MemoryPool responses,
@@ -399,7 +400,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         }
         var client = (InetSocketAddress) context.channel().remoteAddress();
         ApiKeys key = started.get(0).context().header.apiKey();
-        return List.of(bulk.start(apis, order, reason -> errorLog.report(client, UNREADABLE, key + ", " + reason)));
+        return List.of(bulk.start(apis, order, reason -> logFault(client, UNREADABLE, key + ", " + reason)));
     }
 
     private void yieldIfDue(ChannelHandlerContext context) {
@@ -633,7 +634,14 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
     }
 
     private void closeFor(ChannelHandlerContext context, String fault, String detail) {
-        errorLog.report((InetSocketAddress) context.channel().remoteAddress(), fault, detail);
+        logFault((InetSocketAddress) context.channel().remoteAddress(), fault, detail);
         context.close();
+    }
+
+    private void logFault(InetSocketAddress client, String fault, String detail) {
+        errorLog.log(
+                fault,
+                client.getHostString(),
+                () -> "closing the connection of the Kafka client at " + client + ": it " + fault + " " + detail);
     }
 }

@@ -11,6 +11,7 @@ import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.login.Logins;
 import io.raftlog.budget.NodeBudgets;
+import io.raftlog.common.ThrottledLog;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.LoggerFactory;
 
 /**
  * The listener for Kafka's clients.
@@ -56,7 +58,7 @@ public final class KafkaListener implements AutoCloseable {
         KafkaApis apis = apis(backend, fetches, clock);
         int maxRequestBytes = backend.config().kafka().orElseThrow().maxRequestBytes();
         Duration maxIdle = backend.config().limits().maxIdle();
-        ClientErrorLog faults = new ClientErrorLog();
+        var faults = new ThrottledLog(LoggerFactory.getLogger(KafkaConnection.class)::warn, System::nanoTime);
         ResumeQueue resumeQueue = new ResumeQueue();
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(
                 new DefaultThreadFactory("raftlog-kafka", true), NioIoHandler.newFactory());

@@ -20,6 +20,7 @@ import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.SlotPool;
 import io.raftlog.budget.SlotPool.Slot;
+import io.raftlog.common.ThrottledLog;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.Quota;
 import io.raftlog.model.QuotaEntity;
@@ -775,7 +776,7 @@ class KafkaConnectionTest {
                         Caller.anonymous(InetAddress.getLoopbackAddress(), "connection"),
                         null,
                         apis,
-                        new ClientErrorLog(),
+                        new ThrottledLog(line -> {}, System::nanoTime),
                         frames,
                         slot,
                         responses,
