@@ -39,6 +39,7 @@ import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -47,6 +48,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,28 +66,30 @@ final class BackgroundTasks implements AutoCloseable {
     /** A node that is not registered after this time joins elections anyway, because it may have the longest log. */
     private static final Duration MAX_ELECTION_HOLD = Duration.ofSeconds(5);
 
+    /** When a task runs, and how it stops. A task without traits starts with the node, and is interrupted at its end. */
+    private enum Trait {
+        /** It starts once the node is registered. */
+        NEEDS_REGISTRATION,
+        /** It also runs after each change of the metadata. */
+        FOLLOWS_METADATA,
+        /** It stops before the node hands over its leaderships. */
+        BALANCES,
+        /** It is not interrupted, because that would close its file channels. */
+        USES_FILES
+    }
+
+    private record Task(PeriodicTask periodic, Set<Trait> traits) {}
+
+    /** The constructor adds all tasks. */
+    private final List<Task> tasks = new ArrayList<>();
+
     private final LatestMetadata images;
     private final Runnable releaseElections;
     private final NodeSecurity security;
     private final NodeReadiness readiness;
     private final Registration registration;
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
-    private final PeriodicTask registrationTask;
-    private final PeriodicTask roleTask;
-    private final PeriodicTask reconcileTask;
-    private final PeriodicTask balancerTask;
-    private final PeriodicTask diskSpaceTask;
-    private final PeriodicTask handoverTask;
     private final LogMaintenance logs;
-    private final PeriodicTask moverTask;
-    private final PeriodicTask plannerTask;
-    private final PeriodicTask votersTask;
-    private final PeriodicTask portCheckTask;
-    private final PeriodicTask clientPortCheckTask;
-    private final PeriodicTask noticeLogTask;
-    private final PeriodicTask levelTask;
-    private final PeriodicTask catchUpTask;
-    private final PeriodicTask impairmentTask;
 
     BackgroundTasks(NodeContext node, Storage storage, Consensus consensus, Serving serving, LogMaintenance logs)
             throws NodeStartException {
@@ -107,11 +111,11 @@ final class BackgroundTasks implements AutoCloseable {
         node.notices().add(voterStatus::notices);
         readiness.require(
                 () -> voterStatus.notices().stream().map(StatusNotice::message).findAny());
-        this.impairmentTask = watchImpairment(node, storage, consensus, readiness);
-        this.catchUpTask = watchCatchUp(node, storage, consensus, readiness);
+        add(watchImpairment(node, storage, consensus, readiness), Trait.NEEDS_REGISTRATION);
+        add(watchCatchUp(node, storage, consensus, readiness), Trait.NEEDS_REGISTRATION, Trait.USES_FILES);
         this.registration = registration(node, storage, consensus, serving, replica, role);
-        this.registrationTask = node.tasks().create("registration", registration::attempt);
-        this.roleTask = node.tasks().create("metadata-role", () -> changeRole(role));
+        add(node.tasks().create("registration", registration::attempt));
+        add(node.tasks().create("metadata-role", () -> changeRole(role)));
         ReplicaReconciler reconciler = new ReplicaReconciler(
                 nodeId,
                 metadataGroupId,
@@ -128,7 +132,11 @@ final class BackgroundTasks implements AutoCloseable {
                         .isPresent(),
                 System::nanoTime);
         node.notices().add(reconciler::notices);
-        this.reconcileTask = node.tasks().create("reconciler", () -> reconcile(reconciler));
+        add(
+                node.tasks().create("reconciler", () -> reconcile(reconciler)),
+                Trait.NEEDS_REGISTRATION,
+                Trait.FOLLOWS_METADATA,
+                Trait.USES_FILES);
         LeaderBalancer balancer = new LeaderBalancer(
                 nodeId,
                 images::latest,
@@ -137,12 +145,15 @@ final class BackgroundTasks implements AutoCloseable {
                 transfer,
                 consensus.liveness()::mayLead,
                 System::nanoTime);
-        this.balancerTask = node.tasks().create("leader-balancer", () -> {
-            balancer.run();
-            return config.timing().leaderBalance();
-        });
-        this.diskSpaceTask = node.tasks().create("disk-space", storage.space()::check);
-        this.handoverTask = node.tasks()
+        add(
+                node.tasks().create("leader-balancer", () -> {
+                    balancer.run();
+                    return config.timing().leaderBalance();
+                }),
+                Trait.NEEDS_REGISTRATION,
+                Trait.BALANCES);
+        add(node.tasks().create("disk-space", storage.space()::check), Trait.USES_FILES);
+        add(node.tasks()
                 .create(
                         "refusal-handover",
                         new RefusalHandover(
@@ -154,7 +165,7 @@ final class BackgroundTasks implements AutoCloseable {
                                 () -> serving.gate().refusal().isEmpty(),
                                 groups,
                                 transfer,
-                                consensus.liveness()::mayLead)::run);
+                                consensus.liveness()::mayLead)::run));
         MetadataVoters voters = new MetadataVoters(
                 nodeId,
                 metadataGroupId,
@@ -163,7 +174,10 @@ final class BackgroundTasks implements AutoCloseable {
                 consensus.reports()::report,
                 transfer,
                 consensus.liveness()::mayLead);
-        this.votersTask = node.tasks().create("metadata-voters", () -> voters.run(images.latest()));
+        add(
+                node.tasks().create("metadata-voters", () -> voters.run(images.latest())),
+                Trait.NEEDS_REGISTRATION,
+                Trait.BALANCES);
         AddressCheck addresses = new AddressCheck(node, consensus, serving);
         CompletableFuture<Void> admitted = registration.outcome();
         node.notices().add(() -> addresses.notices(admitted.isDone()));
@@ -172,19 +186,26 @@ final class BackgroundTasks implements AutoCloseable {
         node.notices()
                 .add(() ->
                         admitted.isDone() ? consensus.majority().lost().stream().toList() : List.of());
-        this.portCheckTask = node.tasks().create("raft-ports", addresses::checkRaftPorts);
-        this.clientPortCheckTask = node.tasks().create("client-ports", addresses::checkClientPorts);
-        this.noticeLogTask = node.tasks().create("notices", new NoticeLog(node.notices()::all)::run);
+        add(node.tasks().create("raft-ports", addresses::checkRaftPorts));
+        add(node.tasks().create("client-ports", addresses::checkClientPorts), Trait.NEEDS_REGISTRATION);
+        add(node.tasks().create("notices", new NoticeLog(node.notices()::all)::run));
         LevelRaiser raiser = new LevelRaiser(consensus.levels());
-        this.levelTask = node.tasks().create("cluster-level", () -> {
-            boolean leads = consensus.metadata().leaderId() == nodeId;
-            raiser.poll(images.latest(), leads, System.nanoTime())
-                    .ifPresent(command -> raise(consensus.reports(), command));
-            return LEVEL_CHECK_INTERVAL;
-        });
+        add(
+                node.tasks().create("cluster-level", () -> {
+                    boolean leads = consensus.metadata().leaderId() == nodeId;
+                    raiser.poll(images.latest(), leads, System.nanoTime())
+                            .ifPresent(command -> raise(consensus.reports(), command));
+                    return LEVEL_CHECK_INTERVAL;
+                }),
+                Trait.NEEDS_REGISTRATION,
+                Trait.BALANCES);
         ReplicaMover mover =
                 new ReplicaMover(nodeId, groups, consensus.reports()::report, transfer, consensus.liveness()::suspects);
-        this.moverTask = node.tasks().create("replica-mover", () -> mover.run(images.latest()));
+        add(
+                node.tasks().create("replica-mover", () -> mover.run(images.latest())),
+                Trait.NEEDS_REGISTRATION,
+                Trait.FOLLOWS_METADATA,
+                Trait.BALANCES);
         RepairLoop repair = new RepairLoop(
                 config.repair(),
                 serving.nodeReports(),
@@ -201,7 +222,23 @@ final class BackgroundTasks implements AutoCloseable {
         node.notices().add(repair::notices);
         PlannerTask planner = new PlannerTask(
                 () -> consensus.metadata().leaderId() == nodeId, images::latest, repair, consensus.reports());
-        this.plannerTask = node.tasks().create("planner", planner::run);
+        add(
+                node.tasks().create("planner", planner::run),
+                Trait.NEEDS_REGISTRATION,
+                Trait.FOLLOWS_METADATA,
+                Trait.BALANCES);
+    }
+
+    private void add(PeriodicTask task, Trait... traits) {
+        tasks.add(new Task(task, Set.of(traits)));
+    }
+
+    private Stream<PeriodicTask> with(Trait trait) {
+        return tasks.stream().filter(task -> task.traits().contains(trait)).map(Task::periodic);
+    }
+
+    private Stream<PeriodicTask> without(Trait trait) {
+        return tasks.stream().filter(task -> !task.traits().contains(trait)).map(Task::periodic);
     }
 
     private static PeriodicTask watchImpairment(
@@ -293,30 +330,15 @@ final class BackgroundTasks implements AutoCloseable {
                 if (!registration.isKnownTo(image)) {
                     removed.completeExceptionally(registration.removed());
                 }
-                reconcileTask.wake();
-                moverTask.wake();
-                plannerTask.wake();
+                with(Trait.FOLLOWS_METADATA).forEach(PeriodicTask::wake);
             });
-            reconcileTask.wake();
-            balancerTask.wake();
+            with(Trait.NEEDS_REGISTRATION).forEach(PeriodicTask::wake);
             logs.start();
-            moverTask.wake();
-            plannerTask.wake();
-            votersTask.wake();
-            levelTask.wake();
-            catchUpTask.wake();
-            impairmentTask.wake();
-            clientPortCheckTask.wake();
         });
         admitted.copy()
                 .completeOnTimeout(null, MAX_ELECTION_HOLD.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((done, failure) -> releaseElections.run());
-        registrationTask.wake();
-        roleTask.wake();
-        portCheckTask.wake();
-        noticeLogTask.wake();
-        diskSpaceTask.wake();
-        handoverTask.wake();
+        without(Trait.NEEDS_REGISTRATION).forEach(PeriodicTask::wake);
         return admitted;
     }
 
@@ -341,30 +363,13 @@ final class BackgroundTasks implements AutoCloseable {
 
     /** Stops moving leadership and replicas. */
     void stopBalancing() {
-        balancerTask.interrupt();
-        moverTask.interrupt();
-        plannerTask.interrupt();
-        votersTask.interrupt();
-        levelTask.interrupt();
+        with(Trait.BALANCES).forEach(PeriodicTask::interrupt);
     }
 
     @Override
     public void close() {
-        registrationTask.interrupt();
-        roleTask.interrupt();
-        portCheckTask.interrupt();
-        clientPortCheckTask.interrupt();
-        noticeLogTask.interrupt();
-        balancerTask.interrupt();
-        handoverTask.interrupt();
-        catchUpTask.close();
-        impairmentTask.interrupt();
-        diskSpaceTask.close();
-        moverTask.interrupt();
-        plannerTask.interrupt();
-        votersTask.interrupt();
-        levelTask.interrupt();
-        reconcileTask.close();
+        without(Trait.USES_FILES).forEach(PeriodicTask::interrupt);
+        with(Trait.USES_FILES).forEach(PeriodicTask::close);
     }
 
     private Duration changeRole(MetadataRole role) throws InterruptedException {
