@@ -62,7 +62,7 @@ final class ChurnWorkload implements WorkloadClient {
     private final DeletedTopics deleted;
     private int names;
 
-    ChurnWorkload(LocalCluster cluster, WorkloadPlan plan, Journal journal, StopSignal stop) {
+    ChurnWorkload(LocalCluster cluster, WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         this.cluster = cluster;
         this.plan = plan;
         this.stop = stop;

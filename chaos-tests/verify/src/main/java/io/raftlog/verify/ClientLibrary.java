@@ -40,7 +40,7 @@ public interface ClientLibrary extends Processor {
     Optional<Function<String, TransactionalSender>> transactionalSenders();
 
     /** Workloads that only this library supports. Their topics and groups are named by {@link WorkloadPlan#ownName}. */
-    default List<WorkloadClient> ownWorkloads(WorkloadPlan plan, Journal journal, StopSignal stop) {
+    default List<WorkloadClient> ownWorkloads(WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         return List.of();
     }
 

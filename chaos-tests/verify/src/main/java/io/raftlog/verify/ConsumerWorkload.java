@@ -25,12 +25,12 @@ final class ConsumerWorkload implements WorkloadClient {
     private final int number;
     private final ClientLibrary clients;
     private final WorkloadPlan plan;
-    private final Journal journal;
+    private final WorkloadJournal journal;
     private final StopSignal stop;
     private final Random random;
     private boolean first = true;
 
-    ConsumerWorkload(int number, ClientLibrary clients, WorkloadPlan plan, Journal journal, StopSignal stop) {
+    ConsumerWorkload(int number, ClientLibrary clients, WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         this.number = number;
         this.clients = clients;
         this.plan = plan;
@@ -77,10 +77,10 @@ final class ConsumerWorkload implements WorkloadClient {
      * so the caller must continue with a new {@code process} number.
      */
     private boolean poll(RecordReader reader, long process) {
-        journal.recorder().invoke(process, "poll", Journal.polling(), Details.NONE);
+        journal.recorder().invoke(process, "poll", WorkloadJournal.polling(), Details.NONE);
         try {
             List<ReadRecord> records = reader.poll(POLL_TIMEOUT);
-            journal.recorder().ok(process, "poll", Journal.polled(records), Details.NONE);
+            journal.recorder().ok(process, "poll", WorkloadJournal.polled(records), Details.NONE);
             journal.counters().succeeded(records.size());
             records.stream()
                     .map(ReadRecord::topicPartition)
@@ -88,7 +88,7 @@ final class ConsumerWorkload implements WorkloadClient {
                     .forEach(partition -> journal.counters().progressed("reads of " + partition));
             return true;
         } catch (RaftlogException e) {
-            return !journal.failed(process, "poll", Journal.polling(), Details.NONE, e);
+            return !journal.failed(process, "poll", WorkloadJournal.polling(), Details.NONE, e);
         }
     }
 }

@@ -36,12 +36,12 @@ public final class CopyWorkload implements WorkloadClient {
     private final Processor processor;
     private final WorkloadPlan plan;
     private final WorkloadPlan copies;
-    private final Journal journal;
+    private final WorkloadJournal journal;
     private final StopSignal stop;
     private final Random random;
     private final AtomicLong counter = new AtomicLong();
 
-    public CopyWorkload(int number, Processor processor, WorkloadPlan plan, Journal journal, StopSignal stop) {
+    public CopyWorkload(int number, Processor processor, WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         this.number = number;
         this.processor = processor;
         this.plan = plan;
@@ -85,7 +85,7 @@ public final class CopyWorkload implements WorkloadClient {
         for (int i = 0; i < count; i++) {
             var to = new TopicPartition(copies.topic(), (first + i) % copies.partitions());
             var copy = new CheckedValue(CheckedValue.value(FIRST_LANE + number, counter.incrementAndGet()), "copy", 0);
-            steps.add(Journal.send(to, copy.value()));
+            steps.add(WorkloadJournal.send(to, copy.value()));
             written.add(ProducerRecord.of(to.topic(), copy.keyBytes(), copy.encode())
                     .withPartition(to.partition()));
         }
@@ -98,7 +98,7 @@ public final class CopyWorkload implements WorkloadClient {
         journal.recorder().invoke(process, "txn", EventPayload.of(steps), details);
         // Record the transaction's outcome as unknown (info), because the output is sent only after this function
         // returns.
-        journal.recorder().info(process, "txn", Journal.polled(List.of(record)), Details.NONE);
+        journal.recorder().info(process, "txn", WorkloadJournal.polled(List.of(record)), Details.NONE);
         journal.counters().succeeded(1);
         return written;
     }

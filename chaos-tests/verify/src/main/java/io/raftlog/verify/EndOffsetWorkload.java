@@ -16,10 +16,10 @@ final class EndOffsetWorkload implements WorkloadClient {
 
     private final ClientLibrary clients;
     private final WorkloadPlan plan;
-    private final Journal journal;
+    private final WorkloadJournal journal;
     private final StopSignal stop;
 
-    EndOffsetWorkload(ClientLibrary clients, WorkloadPlan plan, Journal journal, StopSignal stop) {
+    EndOffsetWorkload(ClientLibrary clients, WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         this.clients = clients;
         this.plan = plan;
         this.journal = journal;
@@ -42,9 +42,9 @@ final class EndOffsetWorkload implements WorkloadClient {
                 if (!journal.call(
                         process,
                         "end",
-                        Journal.unknownOffsets(partitions),
+                        WorkloadJournal.unknownOffsets(partitions),
                         Details.NONE,
-                        () -> Journal.offsets(reader.endOffsets(partitions)))) {
+                        () -> WorkloadJournal.offsets(reader.endOffsets(partitions)))) {
                     return;
                 }
             }

@@ -13,11 +13,11 @@ final class GroupWorkload implements WorkloadClient {
     private final int number;
     private final ClientLibrary clients;
     private final WorkloadPlan plan;
-    private final Journal journal;
+    private final WorkloadJournal journal;
     private final StopSignal stop;
     private final Random random;
 
-    GroupWorkload(int number, ClientLibrary clients, WorkloadPlan plan, Journal journal, StopSignal stop) {
+    GroupWorkload(int number, ClientLibrary clients, WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         this.number = number;
         this.clients = clients;
         this.plan = plan;

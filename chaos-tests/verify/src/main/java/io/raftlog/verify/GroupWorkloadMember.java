@@ -25,7 +25,7 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
 
     private final String group;
-    private final Journal journal;
+    private final WorkloadJournal journal;
     private final long pollProcess;
     private final long memberProcess;
     private final RecordReader reader;
@@ -35,7 +35,7 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     private final Set<TopicPartition> owned = new HashSet<>();
     private final Set<String> rebalanced = new TreeSet<>();
 
-    GroupWorkloadMember(ClientLibrary clients, WorkloadPlan plan, Journal journal) {
+    GroupWorkloadMember(ClientLibrary clients, WorkloadPlan plan, WorkloadJournal journal) {
         this.group = plan.group();
         this.journal = journal;
         this.pollProcess = journal.newProcess();
@@ -46,18 +46,18 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     /** Polls once. Returns false if the outcome is unknown, in which case this member must not be used again. */
     boolean poll() {
         rebalanced.clear();
-        journal.recorder().invoke(pollProcess, "poll", Journal.polling(), group());
+        journal.recorder().invoke(pollProcess, "poll", WorkloadJournal.polling(), group());
         try {
             List<ReadRecord> records = reader.poll(POLL_TIMEOUT);
             for (ReadRecord record : records) {
                 uncommitted.put(record.topicPartition(), record.offset() + 1);
             }
             Details details = rebalanced.isEmpty() ? group() : group().with("rebalance", List.copyOf(rebalanced));
-            journal.recorder().ok(pollProcess, "poll", Journal.polled(records), details);
+            journal.recorder().ok(pollProcess, "poll", WorkloadJournal.polled(records), details);
             journal.counters().succeeded(records.size());
             return true;
         } catch (RaftlogException e) {
-            return !journal.failed(pollProcess, "poll", Journal.polling(), group(), e);
+            return !journal.failed(pollProcess, "poll", WorkloadJournal.polling(), group(), e);
         }
     }
 
@@ -68,7 +68,7 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     boolean commit() {
         for (TopicPartition partition : List.copyOf(uncommitted.keySet())) {
             Map<TopicPartition, Long> next = Map.of(partition, uncommitted.remove(partition));
-            EventPayload request = Journal.offsets(next);
+            EventPayload request = WorkloadJournal.offsets(next);
             Details details = committing(group, reader.epoch());
             if (!journal.call(memberProcess, "commit", request, details, () -> {
                 reader.commit(next);
@@ -82,10 +82,14 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     }
 
     boolean fetchCommitted() {
-        EventPayload request = Journal.unknownOffsets(owned);
+        EventPayload request = WorkloadJournal.unknownOffsets(owned);
         return owned.isEmpty()
                 || journal.call(
-                        memberProcess, "committed", request, group(), () -> Journal.offsets(reader.committed(owned)));
+                        memberProcess,
+                        "committed",
+                        request,
+                        group(),
+                        () -> WorkloadJournal.offsets(reader.committed(owned)));
     }
 
     @Override

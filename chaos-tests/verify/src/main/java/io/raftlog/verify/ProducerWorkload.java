@@ -34,7 +34,7 @@ final class ProducerWorkload implements WorkloadClient {
     private final int lane;
     private final ClientLibrary clients;
     private final WorkloadPlan plan;
-    private final Journal journal;
+    private final WorkloadJournal journal;
     private final StopSignal stop;
     private final Random random;
     private final BlockingQueue<Long> idle = new LinkedBlockingQueue<>();
@@ -42,7 +42,7 @@ final class ProducerWorkload implements WorkloadClient {
     private long counter;
     private int producers;
 
-    ProducerWorkload(int lane, ClientLibrary clients, WorkloadPlan plan, Journal journal, StopSignal stop) {
+    ProducerWorkload(int lane, ClientLibrary clients, WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         this.lane = lane;
         this.clients = clients;
         this.plan = plan;
@@ -94,7 +94,7 @@ final class ProducerWorkload implements WorkloadClient {
                 CheckedValue.value(lane, counter++),
                 "k" + random.nextInt(KEYS),
                 random.nextInt(MAX_PADDING) + (last.isPresent() ? LARGE_PADDING : 0));
-        EventPayload request = Journal.sendRequest(partition, checked.value());
+        EventPayload request = WorkloadJournal.sendRequest(partition, checked.value());
         Details details = Details.of("pid", (long) lane << 20 | producers).with("prog", program);
         journal.recorder().invoke(process, "send", request, details);
         sender.send(partition, checked.keyBytes(), checked.encode()).whenComplete((metadata, failure) -> {
@@ -113,11 +113,12 @@ final class ProducerWorkload implements WorkloadClient {
         boolean unknown = false;
         if (metadata != null) {
             Details completion = metadata.duplicate() ? details.with("retries", 1L) : details;
-            journal.recorder().ok(process, "send", Journal.sent(partition, metadata.offset(), value), completion);
+            journal.recorder()
+                    .ok(process, "send", WorkloadJournal.sent(partition, metadata.offset(), value), completion);
             journal.counters().acknowledged(partition.partition(), metadata.duplicate());
         } else if (failure != null) {
-            unknown = journal.failed(process, "send", Journal.sendRequest(partition, value), details, failure);
-            if (unknown || Journal.isRetriable(failure)) {
+            unknown = journal.failed(process, "send", WorkloadJournal.sendRequest(partition, value), details, failure);
+            if (unknown || WorkloadJournal.isRetriable(failure)) {
                 journal.counters().unacknowledged();
             }
             outcomeUnknown |= unknown;

@@ -44,7 +44,7 @@ public final class TransactionWorkload implements WorkloadClient {
     private final int number;
     private final Function<String, TransactionalSender> senders;
     private final WorkloadPlan copies;
-    private final Journal journal;
+    private final WorkloadJournal journal;
     private final StopSignal stop;
     private final Random random;
     /**
@@ -60,7 +60,7 @@ public final class TransactionWorkload implements WorkloadClient {
             int number,
             Function<String, TransactionalSender> senders,
             WorkloadPlan plan,
-            Journal journal,
+            WorkloadJournal journal,
             StopSignal stop) {
         this.number = number;
         this.senders = senders;
@@ -122,7 +122,7 @@ public final class TransactionWorkload implements WorkloadClient {
             sender.begin();
             written = send(sender, records);
         } catch (RaftlogException e) {
-            neverCommitted(process, request, Journal.withError(Details.NONE, e));
+            neverCommitted(process, request, WorkloadJournal.withError(Details.NONE, e));
             retry(records);
             return false;
         }
@@ -181,7 +181,7 @@ public final class TransactionWorkload implements WorkloadClient {
             send(sender, records);
             neverCommitted(process, request, Details.NONE);
         } catch (RaftlogException e) {
-            neverCommitted(process, request, Journal.withError(Details.NONE, e));
+            neverCommitted(process, request, WorkloadJournal.withError(Details.NONE, e));
             retry(records);
         }
     }
@@ -208,7 +208,7 @@ public final class TransactionWorkload implements WorkloadClient {
 
     private static EventPayload request(List<Write> records) {
         return EventPayload.of(records.stream()
-                .map(record -> (MicroOp) Journal.send(record.partition(), record.value()))
+                .map(record -> (MicroOp) WorkloadJournal.send(record.partition(), record.value()))
                 .toList());
     }
 

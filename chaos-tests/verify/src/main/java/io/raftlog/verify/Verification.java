@@ -107,7 +107,7 @@ public final class Verification {
         Map<String, Long> finalReadCounts;
         ReplicaComparison replicas;
         try (HistoryRecorder recorder = HistoryRecorder.create(report.history())) {
-            Journal journal = new Journal(recorder, counters);
+            WorkloadJournal journal = new WorkloadJournal(recorder, counters);
             try (Workload workload = new Workload(clients, testbed.map(Testbed::cluster), plan.workload(), journal)) {
                 faults = runWorkload(workload, journal);
                 finalReadCounts = restartAndRead(workload, journal);
@@ -125,7 +125,7 @@ public final class Verification {
     }
 
     /** Runs the workload while injecting the planned faults, and returns the faults that were injected. */
-    private List<InjectedFault> runWorkload(Workload workload, Journal journal) throws InterruptedException {
+    private List<InjectedFault> runWorkload(Workload workload, WorkloadJournal journal) throws InterruptedException {
         workload.start();
         long now = System.nanoTime();
         long until = now + plan.duration().toNanos();
@@ -151,7 +151,8 @@ public final class Verification {
     }
 
     private List<InjectedFault> injectFaults(
-            Testbed testbed, Iterator<PlannedFault> planned, Journal journal, long until) throws InterruptedException {
+            Testbed testbed, Iterator<PlannedFault> planned, WorkloadJournal journal, long until)
+            throws InterruptedException {
         try (ClusterObserver observer = new ClusterObserver(testbed.cluster().clientConfig(), plan.workload())) {
             Nemesis nemesis = new Nemesis(testbed, observer, plan.workload(), counters, journal.recorder(), progress);
             nemesis.run(planned, until);
@@ -165,7 +166,7 @@ public final class Verification {
     }
 
     /** Restarts the nodes and reads all topics; returns the number of records in each. */
-    private Map<String, Long> restartAndRead(Workload workload, Journal journal) throws InterruptedException {
+    private Map<String, Long> restartAndRead(Workload workload, WorkloadJournal journal) throws InterruptedException {
         if (testbed.isPresent()) {
             // A restart would hide a stuck replica, so all replicas must catch up first.
             awaitConvergence("before the restart");
@@ -229,17 +230,18 @@ public final class Verification {
     }
 
     /** Reads a topic from its beginning, and the committed offsets of its group. Returns the number of records. */
-    private long finalRead(WorkloadPlan topic, Journal journal) throws IOException {
+    private long finalRead(WorkloadPlan topic, WorkloadJournal journal) throws IOException {
         HistoryRecorder recorder = journal.recorder();
         long scan = journal.newProcess();
-        recorder.invoke(scan, "final", Journal.polling(), Details.NONE);
-        Map<String, List<Read>> records = TopicScan.read(clients, topic.topic(), topic.partitions(), Journal::value);
+        recorder.invoke(scan, "final", WorkloadJournal.polling(), Details.NONE);
+        Map<String, List<Read>> records =
+                TopicScan.read(clients, topic.topic(), topic.partitions(), WorkloadJournal::value);
         recorder.ok(scan, "final", EventPayload.of(new MicroOp.Polled(records)), Details.NONE);
         if (topic.members() > 0) {
             Details group = Details.of("g", topic.group());
             long fetch = journal.newProcess();
             recorder.invoke(fetch, "committed", new EventPayload.Offsets(Map.of()), group);
-            recorder.ok(fetch, "committed", Journal.offsets(clients.committed(topic)), group);
+            recorder.ok(fetch, "committed", WorkloadJournal.offsets(clients.committed(topic)), group);
         }
         return records.values().stream().mapToLong(List::size).sum();
     }

@@ -38,7 +38,7 @@ final class Workload implements AutoCloseable {
     private final Queue<String> unexpectedFailures = new ConcurrentLinkedQueue<>();
 
     /** @param cluster empty for an external cluster */
-    Workload(ClientLibrary library, Optional<LocalCluster> cluster, WorkloadPlan plan, Journal journal) {
+    Workload(ClientLibrary library, Optional<LocalCluster> cluster, WorkloadPlan plan, WorkloadJournal journal) {
         counters = journal.counters();
         rate = plan.rate();
         for (int lane = 1; lane <= plan.lanes(); lane++) {
@@ -66,7 +66,7 @@ final class Workload implements AutoCloseable {
         }
     }
 
-    private void addTransactions(ClientLibrary library, WorkloadPlan plan, Journal journal) {
+    private void addTransactions(ClientLibrary library, WorkloadPlan plan, WorkloadJournal journal) {
         for (int number = 1; number <= plan.copiers(); number++) {
             int lane = number;
             clients.add(new CopyWorkload(lane, library, plan, journal, stop));

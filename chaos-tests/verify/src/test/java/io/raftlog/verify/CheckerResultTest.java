@@ -89,13 +89,13 @@ class CheckerResultTest {
     }
 
     private void sent(long value) {
-        recorder.invoke(SENDING, "send", Journal.sendRequest(KEPT, value), Details.NONE);
-        recorder.ok(SENDING, "send", Journal.sent(KEPT, 0, value), Details.NONE);
+        recorder.invoke(SENDING, "send", WorkloadJournal.sendRequest(KEPT, value), Details.NONE);
+        recorder.ok(SENDING, "send", WorkloadJournal.sent(KEPT, 0, value), Details.NONE);
     }
 
     /** Records a send that fails after a minute. */
     private void failedSend(long value, ErrorCode error) {
-        EventPayload request = Journal.sendRequest(KEPT, value);
+        EventPayload request = WorkloadJournal.sendRequest(KEPT, value);
         recorder.invoke(SENDING, "send", request, Details.NONE);
         clock.addAndGet(Duration.ofMinutes(1).toNanos());
         recorder.fail(SENDING, "send", request, Details.of("err", error.name()));
@@ -108,7 +108,11 @@ class CheckerResultTest {
     }
 
     private void committed(int member, long epoch, TopicPartition partition) {
-        record(member, "commit", Journal.offsets(Map.of(partition, 7L)), GroupWorkloadMember.committing(GROUP, epoch));
+        record(
+                member,
+                "commit",
+                WorkloadJournal.offsets(Map.of(partition, 7L)),
+                GroupWorkloadMember.committing(GROUP, epoch));
     }
 
     private void record(int member, String function, EventPayload payload, Details details) {

@@ -32,7 +32,7 @@ class TransactionWorkloadTest {
     void thePartitionsOfAFailedTransactionAreWrittenUntilOneCommits(@TempDir Path folder)
             throws IOException, InterruptedException {
         try (HistoryRecorder recorder = HistoryRecorder.create(folder.resolve("history"))) {
-            var journal = new Journal(recorder, new WorkloadCounters(PLAN.partitions(), 0));
+            var journal = new WorkloadJournal(recorder, new WorkloadCounters(PLAN.partitions(), 0));
             var workload = new TransactionWorkload(0, id -> new FailingAtFirst(), PLAN, journal, new StopSignal());
             while (firstCommitted < 0 || transactions.size() <= firstCommitted + 1) {
                 workload.run();

@@ -151,7 +151,7 @@ public final class Journal implements AutoCloseable {
         var byLog = new LinkedHashMap<ReplicaLog, List<Append>>();
         for (Append append : batch) {
             ByteString data = append.data().size() <= maxDataBytes ? append.data() : ByteString.EMPTY;
-            records.addAll(RecordHeader.encode(
+            records.addAll(JournalRecordHeader.encode(
                     append.log().id(), append.sequence(), append.entry().toByteArray(), data));
             byLog.computeIfAbsent(append.log(), log -> new ArrayList<>()).add(append);
             target.logs.put(append.log(), append.flushed());

@@ -44,7 +44,7 @@ public final class JournalRecovery {
     public record Recovered(SavedLog log, long intact, Optional<String> damage) {}
 
     /** A valid record, whose data is not read yet. */
-    private record Found(Path file, long position, RecordHeader header, LogEntryProto entry) {}
+    private record Found(Path file, long position, JournalRecordHeader header, LogEntryProto entry) {}
 
     private final Disk disk;
     private final Path directory;
@@ -77,10 +77,10 @@ public final class JournalRecovery {
 
     private void read(Path path, DiskFile file, Map<Long, Long> sequences) throws IOException {
         ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
-        for (long start = 0; readOrZeros(file, window.clear(), start) >= RecordHeader.BYTES; ) {
+        for (long start = 0; readOrZeros(file, window.clear(), start) >= JournalRecordHeader.BYTES; ) {
             int at = 0;
-            while (at <= window.position() - RecordHeader.BYTES) {
-                RecordHeader header = RecordHeader.decode(window, at);
+            while (at <= window.position() - JournalRecordHeader.BYTES) {
+                JournalRecordHeader header = JournalRecordHeader.decode(window, at);
                 Long saved = header == null ? null : sequences.get(header.logId());
                 // The length of an unknown log's record is not trusted, because it may be a client's data.
                 if (header == null || saved == null) {
@@ -96,8 +96,9 @@ public final class JournalRecovery {
         }
     }
 
-    private void add(Path path, DiskFile file, long position, RecordHeader header) throws IOException {
-        Optional<ByteBuffer> bytes = read(file, position + RecordHeader.BYTES, header.entryBytes(), header.entryCrc());
+    private void add(Path path, DiskFile file, long position, JournalRecordHeader header) throws IOException {
+        Optional<ByteBuffer> bytes =
+                read(file, position + JournalRecordHeader.BYTES, header.entryBytes(), header.entryCrc());
         try {
             if (bytes.isPresent()) {
                 records.computeIfAbsent(header.logId(), id -> new TreeMap<>())
@@ -113,7 +114,7 @@ public final class JournalRecovery {
     private Optional<ByteBuffer> read(DiskFile file, long position, int length, int crc) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(length);
         boolean valid = readOrZeros(file, bytes, position) == length
-                && RecordHeader.crcOf(List.of(bytes.flip().duplicate())) == crc;
+                && JournalRecordHeader.crcOf(List.of(bytes.flip().duplicate())) == crc;
         return valid ? Optional.of(bytes) : Optional.empty();
     }
 
@@ -215,9 +216,9 @@ public final class JournalRecovery {
     }
 
     private Optional<ByteBuffer> dataOf(Found found) throws IOException {
-        RecordHeader header = found.header();
+        JournalRecordHeader header = found.header();
         try (DiskFile file = disk.open(found.file())) {
-            long position = found.position() + RecordHeader.BYTES + header.entryBytes();
+            long position = found.position() + JournalRecordHeader.BYTES + header.entryBytes();
             return read(file, position, header.dataBytes(), header.dataCrc()).filter(ByteBuffer::hasRemaining);
         }
     }

@@ -15,7 +15,7 @@ public final class JournalFiles {
     /** Appends a record without data, and returns the file's new size. */
     public static int append(Path file, long logId, long sequence, LogEntryProto entry) throws IOException {
         try (FileChannel out = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
-            out.write(RecordHeader.encode(logId, sequence, entry.toByteArray(), ByteString.EMPTY)
+            out.write(JournalRecordHeader.encode(logId, sequence, entry.toByteArray(), ByteString.EMPTY)
                     .toArray(ByteBuffer[]::new));
             return (int) out.size();
         }

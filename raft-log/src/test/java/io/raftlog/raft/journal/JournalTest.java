@@ -278,7 +278,7 @@ class JournalTest {
     /** The search for the next record passes over the data of a damaged one, or of a log that was deleted. */
     @Test
     void aRecordInAClientsDataHidesNoOtherRecord() throws IOException {
-        ByteBuffer forged = RecordHeader.encode(99, 1, new byte[0], ByteString.copyFrom(new byte[1_000]))
+        ByteBuffer forged = JournalRecordHeader.encode(99, 1, new byte[0], ByteString.copyFrom(new byte[1_000]))
                 .get(0);
         assertThat(append(0, ByteString.copyFrom(forged))).isNotDone();
         assertThat(append(1, SMALL)).isNotDone();

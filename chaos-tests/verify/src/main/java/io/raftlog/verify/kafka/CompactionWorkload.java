@@ -1,8 +1,8 @@
 package io.raftlog.verify.kafka;
 
 import io.raftlog.history.Details;
-import io.raftlog.verify.Journal;
 import io.raftlog.verify.StopSignal;
+import io.raftlog.verify.WorkloadJournal;
 import io.raftlog.verify.WorkloadPlan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ final class CompactionWorkload extends TopicWorkload {
     private int firstKey;
     private long acknowledged;
 
-    CompactionWorkload(KafkaLibrary library, WorkloadPlan plan, Journal journal, StopSignal stop) {
+    CompactionWorkload(KafkaLibrary library, WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         super("compacted", library, plan, journal, stop);
         this.topic = topic("", PARTITIONS);
         this.writer = new TopicWriter(this, topic);

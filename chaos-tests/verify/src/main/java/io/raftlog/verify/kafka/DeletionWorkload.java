@@ -1,7 +1,7 @@
 package io.raftlog.verify.kafka;
 
-import io.raftlog.verify.Journal;
 import io.raftlog.verify.StopSignal;
+import io.raftlog.verify.WorkloadJournal;
 import io.raftlog.verify.WorkloadPlan;
 import java.time.Duration;
 import java.util.HashMap;
@@ -42,7 +42,8 @@ final class DeletionWorkload extends TopicWorkload {
     private boolean hasOffsets;
     private long deleted;
 
-    DeletionWorkload(Deletion deletion, KafkaLibrary library, WorkloadPlan plan, Journal journal, StopSignal stop) {
+    DeletionWorkload(
+            Deletion deletion, KafkaLibrary library, WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         super(deletion == Deletion.TRIM ? "trimmed" : "expiring", library, plan, journal, stop);
         this.deletion = deletion;
         this.topic = topic("", PARTITIONS);

@@ -1,8 +1,8 @@
 package io.raftlog.verify.kafka;
 
 import io.raftlog.history.Details;
-import io.raftlog.verify.Journal;
 import io.raftlog.verify.ReadRecord;
+import io.raftlog.verify.WorkloadJournal;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -59,7 +59,7 @@ final class IntermittentGroup {
     }
 
     private void poll(Supplier<ConsumerRecords<byte[], byte[]>> poll) {
-        topic.record("poll", Journal.polling(), Details.of("g", group), poll, records -> {
+        topic.record("poll", WorkloadJournal.polling(), Details.of("g", group), poll, records -> {
             List<ReadRecord> reads = new ArrayList<>();
             for (ConsumerRecord<byte[], byte[]> record : records) {
                 ReadRecord read = topic.read(record);
@@ -71,7 +71,7 @@ final class IntermittentGroup {
                 }
             }
             workload.activity.add(READ, reads.size());
-            return Journal.polled(reads);
+            return WorkloadJournal.polled(reads);
         });
     }
 

@@ -8,7 +8,6 @@ import io.raftlog.verify.ClientLibrary;
 import io.raftlog.verify.ClusterHealth;
 import io.raftlog.verify.ConsumerRacks;
 import io.raftlog.verify.CopyWorkload;
-import io.raftlog.verify.Journal;
 import io.raftlog.verify.ReadRecord;
 import io.raftlog.verify.RecordReader;
 import io.raftlog.verify.RecordSender;
@@ -16,6 +15,7 @@ import io.raftlog.verify.StopSignal;
 import io.raftlog.verify.TransactionWorkload;
 import io.raftlog.verify.TransactionalSender;
 import io.raftlog.verify.WorkloadClient;
+import io.raftlog.verify.WorkloadJournal;
 import io.raftlog.verify.WorkloadPlan;
 import java.io.IOException;
 import java.time.Duration;
@@ -117,7 +117,7 @@ public record KafkaLibrary(String servers, String groupProtocol, Map<String, Str
     }
 
     @Override
-    public List<WorkloadClient> ownWorkloads(WorkloadPlan plan, Journal journal, StopSignal stop) {
+    public List<WorkloadClient> ownWorkloads(WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         List<WorkloadClient> clients = new ArrayList<>(List.of(
                 new DeletionWorkload(DeletionWorkload.Deletion.TRIM, this, plan, journal, stop),
                 new DeletionWorkload(DeletionWorkload.Deletion.RETENTION, this, plan, journal, stop),

@@ -7,8 +7,8 @@ import io.raftlog.history.EventPayload;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.verify.CheckedValue;
-import io.raftlog.verify.Journal;
 import io.raftlog.verify.StopSignal;
+import io.raftlog.verify.WorkloadJournal;
 import io.raftlog.verify.WorkloadPlan;
 import java.io.IOException;
 import java.time.Duration;
@@ -49,7 +49,7 @@ final class PipelineWorkload extends TopicWorkload {
     private RecordedTopic topic = topic("-0", 1);
     private int topics;
 
-    PipelineWorkload(KafkaLibrary library, WorkloadPlan plan, Journal journal, StopSignal stop) {
+    PipelineWorkload(KafkaLibrary library, WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         super("pipelined", library, plan, journal, stop);
         activity.require(LARGE);
         for (CompressionType codec : CompressionType.values()) {
@@ -173,7 +173,8 @@ final class PipelineWorkload extends TopicWorkload {
     private boolean onResponse(Request request, PartitionProduceResponse response) {
         Errors error = Errors.forCode(response.errorCode());
         if (error == Errors.NONE) {
-            EventPayload sent = Journal.sent(topic.recorded(partition()), response.baseOffset(), request.value());
+            EventPayload sent =
+                    WorkloadJournal.sent(topic.recorded(partition()), response.baseOffset(), request.value());
             journal.recorder().ok(request.process(), "send", sent, Details.NONE);
             activity.add(request.counter(), 1);
             return true;
@@ -188,7 +189,7 @@ final class PipelineWorkload extends TopicWorkload {
     }
 
     private EventPayload payload(Request request) {
-        return Journal.sendRequest(topic.recorded(partition()), request.value());
+        return WorkloadJournal.sendRequest(topic.recorded(partition()), request.value());
     }
 
     private TopicPartition partition() {

@@ -6,8 +6,8 @@ import io.raftlog.history.EventPayload;
 import io.raftlog.history.MicroOp;
 import io.raftlog.history.Read;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.verify.Journal;
 import io.raftlog.verify.ReadRecord;
+import io.raftlog.verify.WorkloadJournal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -50,7 +50,7 @@ final class RecordedTopic {
     }
 
     private final KafkaLibrary library;
-    private final Journal journal;
+    private final WorkloadJournal journal;
     private final String name;
     private final int partitionCount;
     private final int replicas;
@@ -66,7 +66,7 @@ final class RecordedTopic {
      */
     private @Nullable Uuid id;
 
-    RecordedTopic(KafkaLibrary library, Journal journal, String name, int partitionCount, int replicas) {
+    RecordedTopic(KafkaLibrary library, WorkloadJournal journal, String name, int partitionCount, int replicas) {
         this.library = library;
         this.journal = journal;
         this.name = name;
@@ -178,11 +178,11 @@ final class RecordedTopic {
         Map<String, List<Read>> reads = new LinkedHashMap<>();
         Map<String, List<Long>> epochStarts = new LinkedHashMap<>();
         long process = journal.newProcess();
-        journal.recorder().invoke(process, "final", Journal.polling(), Details.NONE);
+        journal.recorder().invoke(process, "final", WorkloadJournal.polling(), Details.NONE);
         try {
             KafkaFailures.run(() -> scanInto(reads, epochStarts));
         } catch (RaftlogException e) {
-            journal.failed(process, "final", Journal.polling(), Details.NONE, e);
+            journal.failed(process, "final", WorkloadJournal.polling(), Details.NONE, e);
             throw e;
         }
         journal.recorder()
@@ -201,7 +201,7 @@ final class RecordedTopic {
                     poll -> poll.get().forEach(record -> {
                         String key = key(new TopicPartition(name, record.partition()));
                         reads.computeIfAbsent(key, k -> new ArrayList<>())
-                                .add(new Read(record.offset(), Journal.value(read(record))));
+                                .add(new Read(record.offset(), WorkloadJournal.value(read(record))));
                         if (!record.leaderEpoch().equals(epochs.put(key, record.leaderEpoch()))) {
                             epochStarts
                                     .computeIfAbsent(key, k -> new ArrayList<>())
@@ -240,7 +240,7 @@ final class RecordedTopic {
     EventPayload offsets(Map<TopicPartition, Long> offsets) {
         Map<io.raftlog.model.TopicPartition, Long> recorded = new HashMap<>();
         offsets.forEach((partition, offset) -> recorded.put(recorded(partition), offset));
-        return Journal.offsets(recorded);
+        return WorkloadJournal.offsets(recorded);
     }
 
     /** Records a call of Kafka's client as an operation of the history. */

@@ -1,8 +1,8 @@
 package io.raftlog.verify.kafka;
 
 import io.raftlog.client.error.RaftlogException;
-import io.raftlog.verify.Journal;
 import io.raftlog.verify.StopSignal;
+import io.raftlog.verify.WorkloadJournal;
 import io.raftlog.verify.WorkloadPlan;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +31,7 @@ final class RecreationWorkload extends TopicWorkload {
     private final IntermittentGroup group;
     private int created;
 
-    RecreationWorkload(KafkaLibrary library, WorkloadPlan plan, Journal journal, StopSignal stop) {
+    RecreationWorkload(KafkaLibrary library, WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         super("recreated", library, plan, journal, stop);
         activity.require(CREATED);
         this.topic = topic("", PARTITIONS);

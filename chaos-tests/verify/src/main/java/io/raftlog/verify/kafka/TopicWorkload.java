@@ -3,9 +3,9 @@ package io.raftlog.verify.kafka;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.verify.Activity;
 import io.raftlog.verify.CheckedValue;
-import io.raftlog.verify.Journal;
 import io.raftlog.verify.StopSignal;
 import io.raftlog.verify.WorkloadClient;
+import io.raftlog.verify.WorkloadJournal;
 import io.raftlog.verify.WorkloadPlan;
 import java.time.Duration;
 import java.util.Random;
@@ -29,7 +29,7 @@ abstract class TopicWorkload implements WorkloadClient {
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
 
     final KafkaLibrary library;
-    final Journal journal;
+    final WorkloadJournal journal;
     final StopSignal stop;
     final Activity activity;
     final Random random;
@@ -38,7 +38,7 @@ abstract class TopicWorkload implements WorkloadClient {
     private final WorkloadPlan plan;
     private long values;
 
-    TopicWorkload(String name, KafkaLibrary library, WorkloadPlan plan, Journal journal, StopSignal stop) {
+    TopicWorkload(String name, KafkaLibrary library, WorkloadPlan plan, WorkloadJournal journal, StopSignal stop) {
         this.name = name;
         this.library = library;
         this.plan = plan;

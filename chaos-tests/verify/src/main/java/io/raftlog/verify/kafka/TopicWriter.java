@@ -4,7 +4,7 @@ import io.raftlog.client.error.RaftlogException;
 import io.raftlog.history.Details;
 import io.raftlog.history.EventPayload;
 import io.raftlog.verify.CheckedValue;
-import io.raftlog.verify.Journal;
+import io.raftlog.verify.WorkloadJournal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -115,16 +115,16 @@ final class TopicWriter implements AutoCloseable {
     }
 
     private CompletableFuture<?> send(KafkaSender current, Write write) {
-        Journal journal = workload.journal;
+        WorkloadJournal journal = workload.journal;
         CheckedValue value = write.value();
         boolean tombstone = write.details().has("tombstone");
         var record = new ProducerRecord<>(
                 topic.name(), write.partition().partition(), value.keyBytes(), tombstone ? null : value.encode());
         if (tombstone) {
-            record.headers().add(Journal.TOMBSTONE_HEADER, value.encode());
+            record.headers().add(WorkloadJournal.TOMBSTONE_HEADER, value.encode());
         }
         var partition = topic.recorded(write.partition());
-        EventPayload request = Journal.sendRequest(partition, value.value());
+        EventPayload request = WorkloadJournal.sendRequest(partition, value.value());
         long process = journal.newProcess();
         journal.recorder()
                 .invoke(
@@ -138,7 +138,11 @@ final class TopicWriter implements AutoCloseable {
         return current.send(record).whenComplete((written, failure) -> {
             if (failure == null) {
                 journal.recorder()
-                        .ok(process, "send", Journal.sent(partition, written.offset(), value.value()), Details.NONE);
+                        .ok(
+                                process,
+                                "send",
+                                WorkloadJournal.sent(partition, written.offset(), value.value()),
+                                Details.NONE);
                 workload.activity.add(ACKNOWLEDGED, 1);
             } else {
                 journal.failed(process, "send", request, Details.NONE, failure);

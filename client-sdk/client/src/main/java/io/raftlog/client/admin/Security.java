@@ -24,7 +24,7 @@ public interface Security {
      * Completes if this client has the permission. Otherwise it fails with {@code NOT_AUTHORIZED}, like any request that
      * needs the permission. Unlike {@link #explain}, it needs no permission on the cluster.
      */
-    CompletableFuture<Void> check(Permission permission);
+    CompletableFuture<Void> check(AccessCheck permission);
 
     default CompletableFuture<Void> createUser(String name, String password, Collection<Acl> acls) {
         return createUser(new User(name, ScramCredential.ofPassword(password)), acls, ChangeMode.APPLY);

@@ -8,12 +8,12 @@ import static io.raftlog.protocol.SecurityProtos.credentialsToProto;
 import static io.raftlog.protocol.SecurityProtos.fromProto;
 import static io.raftlog.protocol.SecurityProtos.toProto;
 
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.AccessDecision;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.DeletedUser;
 import io.raftlog.client.admin.Identity;
 import io.raftlog.client.admin.ModeChange;
-import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Security;
 import io.raftlog.client.admin.SecurityStatus;
 import io.raftlog.client.admin.User;
@@ -190,7 +190,7 @@ final class RoutedSecurity implements Security {
     }
 
     @Override
-    public CompletableFuture<Void> check(Permission permission) {
+    public CompletableFuture<Void> check(AccessCheck permission) {
         return done(router.checkAccess(permission.operation(), permission.type(), permission.name()));
     }
 

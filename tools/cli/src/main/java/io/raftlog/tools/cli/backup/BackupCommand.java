@@ -1,6 +1,6 @@
 package io.raftlog.tools.cli.backup;
 
-import io.raftlog.client.admin.Permission;
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.backup.Backup;
@@ -115,30 +115,30 @@ public final class BackupCommand extends Subcommand {
 
     /** Lists leave out what the user may not describe, so a backup that lacks it would look complete. */
     private void requirePermissions() throws Exception {
-        List<Permission> needed = new ArrayList<>();
+        List<AccessCheck> needed = new ArrayList<>();
         List<String> without = new ArrayList<>();
         for (String topic : partial && topics.isEmpty() ? visibleTopics() : topics) {
-            needed.add(Permission.onTopic(Operation.READ, topic));
-            needed.add(Permission.onTopic(Operation.DESCRIBE_CONFIGS, topic));
+            needed.add(AccessCheck.onTopic(Operation.READ, topic));
+            needed.add(AccessCheck.onTopic(Operation.DESCRIBE_CONFIGS, topic));
         }
         if (!partial) {
             if (topics.isEmpty()) {
-                needed.add(Permission.onAllTopics(Operation.READ));
-                needed.add(Permission.onAllTopics(Operation.DESCRIBE_CONFIGS));
+                needed.add(AccessCheck.onAllTopics(Operation.READ));
+                needed.add(AccessCheck.onAllTopics(Operation.DESCRIBE_CONFIGS));
             }
-            needed.add(Permission.onAllGroups(Operation.DESCRIBE));
-            needed.add(Permission.onAllGroups(Operation.DESCRIBE_CONFIGS));
+            needed.add(AccessCheck.onAllGroups(Operation.DESCRIBE));
+            needed.add(AccessCheck.onAllGroups(Operation.DESCRIBE_CONFIGS));
             without.add(PARTIAL);
         }
         if (topics.isEmpty() && !withoutUsers) {
-            needed.add(Permission.onCluster(Operation.ALTER));
-            needed.add(Permission.onCluster(Operation.DESCRIBE_CONFIGS));
+            needed.add(AccessCheck.onCluster(Operation.ALTER));
+            needed.add(AccessCheck.onCluster(Operation.DESCRIBE_CONFIGS));
             without.add("to leave out users, ACLs and quotas:  --without-users");
         }
         require(needed, without.toArray(String[]::new));
         if (!partial && topics.isEmpty()) {
             // Read includes Describe, but a rule that denies Describe still hides a topic.
-            require(List.of(Permission.onAllTopics(Operation.DESCRIBE)), PARTIAL);
+            require(List.of(AccessCheck.onAllTopics(Operation.DESCRIBE)), PARTIAL);
         }
     }
 

@@ -1,6 +1,6 @@
 package io.raftlog.tools.cli.bench;
 
-import io.raftlog.client.admin.Permission;
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.Units;
@@ -27,8 +27,8 @@ final class BenchConsume extends BenchSubcommand {
     private record Parameters(String topic, int partitions, int replicas, long maxRecords) {}
 
     @Override
-    protected List<Permission> permissions() {
-        return List.of(Permission.onTopic(Operation.READ, topicName()));
+    protected List<AccessCheck> permissions() {
+        return List.of(AccessCheck.onTopic(Operation.READ, topicName()));
     }
 
     @Override

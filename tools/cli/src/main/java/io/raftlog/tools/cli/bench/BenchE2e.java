@@ -1,6 +1,6 @@
 package io.raftlog.tools.cli.bench;
 
-import io.raftlog.client.admin.Permission;
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.Units;
@@ -27,9 +27,9 @@ final class BenchE2e extends BenchSubcommand {
     private record Report(BenchLoadOptions.Parameters parameters, EndToEndBench.Result result) {}
 
     @Override
-    protected List<Permission> permissions() {
+    protected List<AccessCheck> permissions() {
         return List.of(
-                Permission.onTopic(Operation.WRITE, topicName()), Permission.onTopic(Operation.READ, topicName()));
+                AccessCheck.onTopic(Operation.WRITE, topicName()), AccessCheck.onTopic(Operation.READ, topicName()));
     }
 
     @Override

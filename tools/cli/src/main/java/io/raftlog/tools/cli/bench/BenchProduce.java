@@ -1,6 +1,6 @@
 package io.raftlog.tools.cli.bench;
 
-import io.raftlog.client.admin.Permission;
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.Units;
@@ -26,8 +26,8 @@ final class BenchProduce extends BenchSubcommand {
     private record Report(BenchLoadOptions.Parameters parameters, ProduceResult result) {}
 
     @Override
-    protected List<Permission> permissions() {
-        return List.of(Permission.onTopic(Operation.WRITE, topicName()));
+    protected List<AccessCheck> permissions() {
+        return List.of(AccessCheck.onTopic(Operation.WRITE, topicName()));
     }
 
     @Override

@@ -58,7 +58,7 @@ final class ClusterElections extends Subcommand {
     protected ExitCode run() throws Exception {
         List<ClusterDescription.Node> nodes =
                 ClusterCommand.describeCluster(this).nodes();
-        List<Election> elections = RaftGroups.elections(
+        List<Election> elections = ReportedGroups.elections(
                 nodes.stream().flatMap(node -> node.status().stream()).toList());
         output().print(elections.stream().map(ElectionView::of).toList(), ClusterElections::lines);
         nodes.stream()

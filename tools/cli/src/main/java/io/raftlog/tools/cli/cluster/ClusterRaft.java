@@ -57,7 +57,7 @@ final class ClusterRaft extends Subcommand {
                 ClusterCommand.describeCluster(this).nodes();
         List<NodeStatus> statuses =
                 nodes.stream().flatMap(node -> node.status().stream()).toList();
-        List<RaftGroup> groups = RaftGroups.of(nodes, statuses, topics, placement.moves()).stream()
+        List<RaftGroup> groups = ReportedGroups.of(nodes, statuses, topics, placement.moves()).stream()
                 .filter(group -> topic == null || group.partition().isPresent())
                 .toList();
         output().print(groups.stream().map(GroupView::of).toList(), views -> lines(nodes, groups));

@@ -3,9 +3,9 @@ package io.raftlog.tools.cli.command;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ChangeMode;
-import io.raftlog.client.admin.Permission;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
@@ -62,7 +62,7 @@ public abstract class Subcommand implements Callable<Integer> {
      * The permissions that the command's requests need. A request is refused for only one permission, so after a refusal
      * these are checked, and the error names all that are missing. A command with a single request need not list any.
      */
-    protected List<Permission> permissions() {
+    protected List<AccessCheck> permissions() {
         return List.of();
     }
 
@@ -71,10 +71,10 @@ public abstract class Subcommand implements Callable<Integer> {
      *
      * @param alternatives what the user can do without them
      */
-    protected final void require(List<Permission> permissions, String... alternatives)
+    protected final void require(List<AccessCheck> permissions, String... alternatives)
             throws ExecutionException, InterruptedException {
         List<RefusedException> denials = new ArrayList<>();
-        for (Permission permission : permissions) {
+        for (AccessCheck permission : permissions) {
             try {
                 await(admin().security().check(permission));
             } catch (ExecutionException e) {
@@ -195,7 +195,9 @@ public abstract class Subcommand implements Callable<Integer> {
 
     private ClientConfig configOf(Profile profile) {
         try {
-            return Logins.clientConfig(profile).withClientId("raftlog-cli").withRequestTimeout(global().timeout);
+            return ClientLogins.clientConfig(profile)
+                    .withClientId("raftlog-cli")
+                    .withRequestTimeout(global().timeout);
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }
@@ -260,10 +262,10 @@ public abstract class Subcommand implements Callable<Integer> {
     private Profile withLogin(Profile servers, Profile cluster) {
         Profile options = global().asProfile(stdio());
         if (global().plain) {
-            return Logins.addressesOf(List.of(servers, cluster));
+            return ClientLogins.addressesOf(List.of(servers, cluster));
         }
         Profile environment = global().profile == null ? LoginOptions.ofEnvironment(stdio()) : Profile.EMPTY;
-        Profile merged = Logins.merge(
+        Profile merged = ClientLogins.merge(
                 List.of(servers, options, environment, cluster),
                 user -> Passwords.prompt(
                         stdio(), global(), "password of " + user, "give it with --password-file or $RAFTLOG_PASSWORD"));
@@ -284,7 +286,7 @@ public abstract class Subcommand implements Callable<Integer> {
     /** The settings with which Kafka's Java client uses TLS and logs in; empty if it needs neither. */
     protected final Map<String, String> kafkaSettings() throws IOException {
         try {
-            return Logins.kafkaSettings(target());
+            return ClientLogins.kafkaSettings(target());
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }

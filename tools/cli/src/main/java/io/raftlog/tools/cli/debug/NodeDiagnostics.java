@@ -9,8 +9,8 @@ import io.raftlog.client.Profile;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.PemFile;
+import io.raftlog.tools.cli.command.ClientLogins;
 import io.raftlog.tools.cli.command.InstalledNode;
-import io.raftlog.tools.cli.command.Logins;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.io.IOException;
 import java.io.InputStream;
@@ -198,7 +198,7 @@ final class NodeDiagnostics {
             Path trusted = keys.get(Profile.Key.TLS_CA).map(Path::of).orElseGet(clusterFile::orElseThrow);
             logIn(
                     https,
-                    Logins.authority(clusterFile.orElseThrow()).issueAdmin(Instant.now()),
+                    ClientLogins.authority(clusterFile.orElseThrow()).issueAdmin(Instant.now()),
                     PemFile.read(trusted).certificates());
         }
         connection.setConnectTimeout((int) timeout.toMillis());

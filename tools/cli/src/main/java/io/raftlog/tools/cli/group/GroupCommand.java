@@ -1,11 +1,11 @@
 package io.raftlog.tools.cli.group;
 
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.GroupRebalance;
 import io.raftlog.client.admin.OffsetReset;
-import io.raftlog.client.admin.Permission;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
@@ -184,8 +184,8 @@ public final class GroupCommand {
         private record Deleted(String groupId, boolean deleted) {}
 
         @Override
-        protected List<Permission> permissions() {
-            return dryRun ? List.of() : List.of(Permission.onGroup(Operation.DELETE, group));
+        protected List<AccessCheck> permissions() {
+            return dryRun ? List.of() : List.of(AccessCheck.onGroup(Operation.DELETE, group));
         }
 
         @Override

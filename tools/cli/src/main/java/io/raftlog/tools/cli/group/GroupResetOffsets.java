@@ -1,7 +1,7 @@
 package io.raftlog.tools.cli.group;
 
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.OffsetReset;
-import io.raftlog.client.admin.Permission;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
@@ -61,12 +61,12 @@ final class GroupResetOffsets extends ChangingSubcommand {
     boolean apply;
 
     @Override
-    protected List<Permission> permissions() {
+    protected List<AccessCheck> permissions() {
         return Stream.concat(
-                        Stream.of(Permission.onGroup(Operation.READ, group)),
+                        Stream.of(AccessCheck.onGroup(Operation.READ, group)),
                         arguments().scope().topics().keySet().stream()
                                 .sorted()
-                                .map(topic -> Permission.onTopic(Operation.READ, topic)))
+                                .map(topic -> AccessCheck.onTopic(Operation.READ, topic)))
                 .toList();
     }
 

@@ -11,7 +11,7 @@ import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.DefaultPorts;
-import io.raftlog.tools.cli.command.Logins;
+import io.raftlog.tools.cli.command.ClientLogins;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
@@ -194,10 +194,10 @@ public final class SetupCommand extends Subcommand {
     private Optional<String> addSecurity(Map<String, String> settings, Path copy) {
         Optional<String> keys = Optional.ofNullable(global().securityFile)
                 .or(() -> stdio().variable("RAFTLOG_SECURITY_FILE").map(Path::of))
-                .map(given ->
-                        Logins.authority(stdio().directory().resolve(given)).toPem());
+                .map(given -> ClientLogins.authority(stdio().directory().resolve(given))
+                        .toPem());
         if (keys.isPresent()) {
-            if (Files.exists(copy) && !Logins.authority(copy).toPem().equals(keys.get())) {
+            if (Files.exists(copy) && !ClientLogins.authority(copy).toPem().equals(keys.get())) {
                 throw CommandFailure.usage(
                         copy + " exists with other keys", "move it away, or give it as --security-file");
             }

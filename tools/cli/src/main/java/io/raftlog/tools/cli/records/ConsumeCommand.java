@@ -4,7 +4,7 @@ import io.raftlog.client.Consumer;
 import io.raftlog.client.ConsumerBuilder;
 import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.Serdes;
-import io.raftlog.client.admin.Permission;
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.OffsetOutOfRangeException;
 import io.raftlog.model.Acl.Operation;
@@ -139,9 +139,9 @@ public final class ConsumeCommand extends Subcommand {
     }
 
     @Override
-    protected List<Permission> permissions() {
-        Permission records = Permission.onTopic(Operation.READ, topic);
-        return group == null ? List.of(records) : List.of(records, Permission.onGroup(Operation.READ, group));
+    protected List<AccessCheck> permissions() {
+        AccessCheck records = AccessCheck.onTopic(Operation.READ, topic);
+        return group == null ? List.of(records) : List.of(records, AccessCheck.onGroup(Operation.READ, group));
     }
 
     @Override

@@ -5,7 +5,7 @@ import io.raftlog.client.Producer;
 import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
-import io.raftlog.client.admin.Permission;
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.record.CompressionCodec;
@@ -117,8 +117,8 @@ public final class ProduceCommand extends Subcommand {
     boolean dryRun;
 
     @Override
-    protected List<Permission> permissions() {
-        return dryRun ? List.of() : List.of(Permission.onTopic(Operation.WRITE, topic));
+    protected List<AccessCheck> permissions() {
+        return dryRun ? List.of() : List.of(AccessCheck.onTopic(Operation.WRITE, topic));
     }
 
     @Override

@@ -2,7 +2,7 @@ package io.raftlog.tools.cli.security;
 
 import io.raftlog.client.Profile;
 import io.raftlog.tls.CertifiedKey;
-import io.raftlog.tools.cli.command.Logins;
+import io.raftlog.tools.cli.command.ClientLogins;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
@@ -61,7 +61,7 @@ final class UserCertificate extends Subcommand {
                 .orElseThrow(() -> CommandFailure.usage(
                         "a certificate can be issued only with cluster.pem; name it:  --security-file FILE",
                         alternatives));
-        return Logins.authority(Path.of(file)).issueUser(user, lifetime, Instant.now());
+        return ClientLogins.authority(Path.of(file)).issueUser(user, lifetime, Instant.now());
     }
 
     /** Replaces the characters that could lead out of a directory, or that would need quoting. */

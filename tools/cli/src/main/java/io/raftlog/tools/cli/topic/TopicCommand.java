@@ -1,8 +1,8 @@
 package io.raftlog.tools.cli.topic;
 
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.NewTopic;
-import io.raftlog.client.admin.Permission;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicChange;
 import io.raftlog.client.admin.TopicDescription;
@@ -176,13 +176,13 @@ public final class TopicCommand {
         boolean dryRun;
 
         @Override
-        protected List<Permission> permissions() {
-            List<Permission> needed = new ArrayList<>();
+        protected List<AccessCheck> permissions() {
+            List<AccessCheck> needed = new ArrayList<>();
             if (partitions != null) {
-                needed.add(Permission.onTopic(Operation.ALTER, topic));
+                needed.add(AccessCheck.onTopic(Operation.ALTER, topic));
             }
             if (!set.isEmpty() || !unset.isEmpty()) {
-                needed.add(Permission.onTopic(Operation.ALTER_CONFIGS, topic));
+                needed.add(AccessCheck.onTopic(Operation.ALTER_CONFIGS, topic));
             }
             return needed;
         }

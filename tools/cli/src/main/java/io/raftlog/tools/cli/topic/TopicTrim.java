@@ -1,6 +1,6 @@
 package io.raftlog.tools.cli.topic;
 
-import io.raftlog.client.admin.Permission;
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
@@ -45,8 +45,8 @@ final class TopicTrim extends ChangingSubcommand {
     boolean apply;
 
     @Override
-    protected List<Permission> permissions() {
-        return apply ? List.of(Permission.onTopic(Operation.DELETE, topic)) : List.of();
+    protected List<AccessCheck> permissions() {
+        return apply ? List.of(AccessCheck.onTopic(Operation.DELETE, topic)) : List.of();
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.raftlog.tools.console.faults;
 
-import io.raftlog.client.admin.Permission;
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.ShellCommand;
@@ -20,7 +20,7 @@ public final class LocalAdmin {
     static Route.Handler only(LocalCluster cluster, Route.Handler handler) {
         return request -> {
             if (cluster.keys().isPresent()) {
-                request.await(request.admin().security().check(Permission.onCluster(Operation.ALTER)));
+                request.await(request.admin().security().check(AccessCheck.onCluster(Operation.ALTER)));
             }
             return handler.handle(request);
         };

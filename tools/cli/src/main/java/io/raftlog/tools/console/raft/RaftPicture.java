@@ -6,7 +6,7 @@ import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.cluster.HealthView;
 import io.raftlog.tools.cli.cluster.RaftGroup;
-import io.raftlog.tools.cli.cluster.RaftGroups;
+import io.raftlog.tools.cli.cluster.ReportedGroups;
 import io.raftlog.tools.console.watch.ClusterSnapshot;
 import java.time.Duration;
 import java.time.Instant;
@@ -78,7 +78,7 @@ public record RaftPicture(Instant time, List<Node> nodes, List<RaftGroup> groups
     public static RaftPicture of(ClusterSnapshot cluster) {
         List<NodeStatus> statuses =
                 cluster.nodes().stream().flatMap(node -> node.last().stream()).toList();
-        List<RaftGroup> groups = RaftGroups.of(
+        List<RaftGroup> groups = ReportedGroups.of(
                 cluster.description().nodes(),
                 statuses,
                 cluster.topics(),
@@ -102,7 +102,7 @@ public record RaftPicture(Instant time, List<Node> nodes, List<RaftGroup> groups
                         .sorted(Comparator.comparing(Node::rack).thenComparing(Node::id))
                         .toList(),
                 groups,
-                ElectionWave.of(RaftGroups.elections(statuses)));
+                ElectionWave.of(ReportedGroups.elections(statuses)));
     }
 
     /** The console polls only while a page is open, so a peer may have a later heartbeat than the node's last response. */

@@ -23,7 +23,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
-class RaftGroupsProperties {
+class ReportedGroupsProperties {
     private static final Topic ORDERS = topic("orders", 1, 1, 2, 3);
 
     /**
@@ -130,7 +130,7 @@ class RaftGroupsProperties {
     }
 
     private static List<RaftGroup> groups(Topic topic, List<ReplicaMove> moves, ScriptedNode... nodes) {
-        return RaftGroups.of(
+        return ReportedGroups.of(
                 Stream.of(nodes).map(ScriptedNode::member).toList(),
                 Stream.of(nodes).map(ScriptedNode::status).toList(),
                 List.of(topic),

@@ -26,11 +26,11 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Decides how a command logs in, from what its options, its environment, a profile and this machine offer. */
-public final class Logins {
+public final class ClientLogins {
     private static final Set<Profile.Key> LOGINS =
             Set.of(Profile.Key.USER, Profile.Key.TLS_CERTIFICATE, Profile.Key.TOKEN_FILE);
 
-    private Logins() {}
+    private ClientLogins() {}
 
     /**
      * Merges profiles, of which earlier ones win. The login comes as a whole from the first profile that has one, so

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param sequence counts the records of one log, without gaps
  * @param dataBytes 0 if the entry has no data, or if its data was forced in the state machine's files
  */
-record RecordHeader(long logId, long sequence, int entryBytes, int entryCrc, int dataBytes, int dataCrc) {
+record JournalRecordHeader(long logId, long sequence, int entryBytes, int entryCrc, int dataBytes, int dataCrc) {
     static final int BYTES = 40;
 
     /** The ASCII bytes {@code RLJ1}. */
@@ -48,12 +48,13 @@ record RecordHeader(long logId, long sequence, int entryBytes, int entryCrc, int
     }
 
     /** Returns the header at an absolute position, from which {@link #BYTES} must remain; null if there is none. */
-    static @Nullable RecordHeader decode(ByteBuffer bytes, int at) {
+    static @Nullable JournalRecordHeader decode(ByteBuffer bytes, int at) {
         if (bytes.getInt(at) != MAGIC) {
             return null;
         }
         ByteBuffer in = bytes.slice(at, BYTES).position(Integer.BYTES);
-        var header = new RecordHeader(in.getLong(), in.getLong(), in.getInt(), in.getInt(), in.getInt(), in.getInt());
+        var header =
+                new JournalRecordHeader(in.getLong(), in.getLong(), in.getInt(), in.getInt(), in.getInt(), in.getInt());
         boolean valid = in.getInt() == SmallFile.crcOf(in, CRC_AT)
                 && Integer.compareUnsigned(header.entryBytes, Journal.MAX_ENTRY_BYTES) <= 0
                 && Integer.compareUnsigned(header.dataBytes, Journal.MAX_DATA_BYTES) <= 0;

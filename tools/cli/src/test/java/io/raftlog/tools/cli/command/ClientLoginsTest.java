@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class LoginsTest {
+class ClientLoginsTest {
     private static final Profile ANN = new Profile(Map.of(USER, "ann", PASSWORD, "ann's", TLS_CA, "ca.pem"));
 
     @Test
@@ -48,7 +48,7 @@ class LoginsTest {
     }
 
     private static Map<Profile.Key, String> merge(Profile... profiles) {
-        return Logins.merge(Stream.of(profiles).toList(), user -> "typed by " + user)
+        return ClientLogins.merge(Stream.of(profiles).toList(), user -> "typed by " + user)
                 .settings();
     }
 }

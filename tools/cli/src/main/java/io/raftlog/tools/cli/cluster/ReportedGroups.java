@@ -32,7 +32,7 @@ import java.util.TreeMap;
  *
  * <p>Pure.
  */
-public final class RaftGroups {
+public final class ReportedGroups {
     /** A healthy follower responds every second, even in an idle group. */
     private static final Duration MAX_CONTACT_AGE = Duration.ofSeconds(10);
 
@@ -50,7 +50,7 @@ public final class RaftGroups {
     /** The key of the metadata group is empty. */
     private final Map<Optional<PartitionId>, Claims> groups = new HashMap<>();
 
-    private RaftGroups() {}
+    private ReportedGroups() {}
 
     /**
      * Returns the metadata group and the partitions of these topics: the worst first, and then by name.
@@ -63,7 +63,7 @@ public final class RaftGroups {
             List<NodeStatus> statuses,
             List<Topic> topics,
             List<ReplicaMove> moves) {
-        var reports = new RaftGroups();
+        var reports = new ReportedGroups();
         nodes.forEach(node -> reports.nodes.put(node.nodeId(), node));
         statuses.forEach(reports::add);
         Map<TopicPartition, ReplicaMove> moving = new HashMap<>();

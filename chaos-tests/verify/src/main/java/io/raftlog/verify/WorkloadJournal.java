@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  *
  * <p>Thread-safe.
  */
-public final class Journal {
+public final class WorkloadJournal {
     /** A tombstone has a null value, so its {@link CheckedValue} is stored in this header. */
     public static final String TOMBSTONE_HEADER = "tombstone";
 
@@ -32,7 +32,7 @@ public final class Journal {
     private final WorkloadCounters counters;
     private final AtomicLong processes = new AtomicLong();
 
-    Journal(HistoryRecorder recorder, WorkloadCounters counters) {
+    WorkloadJournal(HistoryRecorder recorder, WorkloadCounters counters) {
         this.recorder = recorder;
         this.counters = counters;
     }
