@@ -2,9 +2,9 @@ package io.raftlog.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.client.producer.SimulatedProducer;
-import io.raftlog.client.producer.SimulatedProducer.Sent;
-import io.raftlog.client.producer.SimulatedProducer.Settled;
+import io.raftlog.client.internal.producer.SimulatedProducer;
+import io.raftlog.client.internal.producer.SimulatedProducer.Sent;
+import io.raftlog.client.internal.producer.SimulatedProducer.Settled;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.protocol.ErrorCode;
 import java.io.IOException;

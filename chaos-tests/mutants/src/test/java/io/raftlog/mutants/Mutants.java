@@ -221,21 +221,21 @@ final class Mutants {
             new Mutant(
                     "M14-handler",
                     "records that a handler is still processing are committed",
-                    List.of(in(SDK + "group.ProcessedOffsets", "committable")
+                    List.of(in(SDK + "internal.group.ProcessedOffsets", "committable")
                             .calls("java.util.TreeSet", "isEmpty")
-                            .becomes(SDK + "group.GroupBugs#nothingInFlight")),
+                            .becomes(SDK + "internal.group.GroupBugs#nothingInFlight")),
                     new Detector(
                             CLIENT,
-                            SDK + "group.ProcessedOffsetsProperties",
+                            SDK + "internal.group.ProcessedOffsetsProperties",
                             "theCommittableOffsetIsThatOfTheFirstUnfinishedRecord",
                             PURE,
                             "expected: ")),
             new Mutant(
                     "M17-client",
                     "the CRC of fetched batches is not checked",
-                    List.of(in(SDK + "consumer.BatchCheck", "violation")
+                    List.of(in(SDK + "internal.consumer.BatchCheck", "violation")
                             .calls("io.raftlog.record.RecordBatch", "crcMatches")
-                            .becomes(SDK + "consumer.FetchBugs#trusted")),
+                            .becomes(SDK + "internal.consumer.FetchBugs#trusted")),
                     new Detector(
                             CLIENT,
                             SDK + "ConsumerFaultsTest",
@@ -316,18 +316,18 @@ final class Mutants {
                     "M22",
                     "a batch whose outcome is unknown is sent again under a new sequence",
                     List.of(
-                            in(SDK + "producer.PartitionLane", "markInFlight")
-                                    .reads(SDK + "producer.ProducerBatch", "identity")
-                                    .becomes(SDK + "producer.LaneBugs#noneIfDoubtful"),
-                            in(SDK + "producer.PartitionLane", "maySend")
-                                    .reads(SDK + "producer.ProducerBatch", "identity")
-                                    .becomes(SDK + "producer.LaneBugs#noneIfDoubtful"),
-                            in(SDK + "producer.PartitionLane", "needsIdentity")
-                                    .reads(SDK + "producer.ProducerBatch", "identity")
-                                    .becomes(SDK + "producer.LaneBugs#noneIfDoubtful")),
+                            in(SDK + "internal.producer.PartitionLane", "markInFlight")
+                                    .reads(SDK + "internal.producer.ProducerBatch", "identity")
+                                    .becomes(SDK + "internal.producer.LaneBugs#noneIfDoubtful"),
+                            in(SDK + "internal.producer.PartitionLane", "maySend")
+                                    .reads(SDK + "internal.producer.ProducerBatch", "identity")
+                                    .becomes(SDK + "internal.producer.LaneBugs#noneIfDoubtful"),
+                            in(SDK + "internal.producer.PartitionLane", "needsIdentity")
+                                    .reads(SDK + "internal.producer.ProducerBatch", "identity")
+                                    .becomes(SDK + "internal.producer.LaneBugs#noneIfDoubtful")),
                     new Detector(
                             CLIENT,
-                            SDK + "producer.PartitionLaneProperties",
+                            SDK + "internal.producer.PartitionLaneProperties",
                             "losesAndDuplicatesNothing",
                             PURE,
                             "no batch is appended twice|no batch fails unless a fault is enabled"),
@@ -335,12 +335,12 @@ final class Mutants {
             new Mutant(
                     "M23",
                     "an unknown outcome is reported as a definite failure",
-                    List.of(in(SDK + "producer.PartitionLane", "failUnknown")
-                            .calls(SDK + "routing.Failure", "unknown")
-                            .becomes(SDK + "producer.LaneBugs#definite")),
+                    List.of(in(SDK + "internal.producer.PartitionLane", "failUnknown")
+                            .calls(SDK + "internal.routing.Failure", "unknown")
+                            .becomes(SDK + "internal.producer.LaneBugs#definite")),
                     new Detector(
                             CLIENT,
-                            SDK + "producer.PartitionLaneProperties",
+                            SDK + "internal.producer.PartitionLaneProperties",
                             "aDefiniteFailureMeansNotAppended",
                             PURE,
                             "a definitely failed batch is not in the log"),

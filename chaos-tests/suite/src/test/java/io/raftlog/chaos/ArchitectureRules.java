@@ -5,7 +5,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.codeUnits;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.domain.JavaMethod;
+import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchCondition;
@@ -156,7 +156,7 @@ class ArchitectureRules {
                         "io.raftlog.broker.listener.http..",
                         "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.broker.listener.network..",
-                        "io.raftlog.client.routing..",
+                        "io.raftlog.client.internal.routing..",
                         "io.raftlog.fault.hostile..",
                         "io.raftlog.protocol.v1..")
                 .should()
@@ -306,22 +306,27 @@ class ArchitectureRules {
 
     @Test
     void thePublicClientExposesNoTransportType() {
-        methods()
+        codeUnits()
                 .that()
                 .areDeclaredInClassesThat(resideInAnyPackage(PUBLIC_CLIENT))
                 .and()
                 .arePublic()
-                .should(mentionNothingFrom("io.grpc", "io.netty", "com.google.protobuf", "io.raftlog.protocol.v1"))
+                .should(mentionNothingFrom(
+                        "io.grpc",
+                        "io.netty",
+                        "com.google.protobuf",
+                        "io.raftlog.protocol.v1",
+                        "io.raftlog.record.Record"))
                 .check(PRODUCTION);
     }
 
-    private static ArchCondition<JavaMethod> mentionNothingFrom(String... packages) {
+    private static ArchCondition<JavaCodeUnit> mentionNothingFrom(String... packages) {
         return new ArchCondition<>("mention no type of " + String.join(", ", packages)) {
             @Override
-            public void check(JavaMethod method, ConditionEvents events) {
+            public void check(JavaCodeUnit method, ConditionEvents events) {
                 for (JavaClass type : method.getAllInvolvedRawTypes()) {
                     for (String forbidden : packages) {
-                        if (type.getPackageName().startsWith(forbidden)) {
+                        if (type.getName().startsWith(forbidden)) {
                             events.add(SimpleConditionEvent.violated(
                                     method, method.getFullName() + " mentions " + type.getName()));
                         }

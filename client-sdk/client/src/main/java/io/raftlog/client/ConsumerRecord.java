@@ -5,6 +5,7 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.record.Record;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,16 +16,37 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConsumerRecord<K, V> {
     private final TopicPartition topicPartition;
-    private final Record record;
+    private final long offset;
+    private final long timestamp;
+    private final @Nullable ByteBuffer key;
+    private final @Nullable ByteBuffer value;
+    private final Supplier<List<Header>> headers;
     private final int leaderEpoch;
     private final Serde<K> keys;
     private final Serde<V> values;
 
-    /** Creates a record. Applications need this constructor only to test their handlers. */
+    /**
+     * Creates a record. Applications need this constructor only to test their handlers.
+     *
+     * @param key is not copied, and must not change; nor must {@code value}
+     * @param headers called by {@link #headers}, so that headers which nobody reads are not decoded
+     */
     public ConsumerRecord(
-            TopicPartition topicPartition, Record record, int leaderEpoch, Serde<K> keys, Serde<V> values) {
+            TopicPartition topicPartition,
+            long offset,
+            long timestamp,
+            int leaderEpoch,
+            @Nullable ByteBuffer key,
+            @Nullable ByteBuffer value,
+            Supplier<List<Header>> headers,
+            Serde<K> keys,
+            Serde<V> values) {
         this.topicPartition = topicPartition;
-        this.record = record;
+        this.offset = offset;
+        this.timestamp = timestamp;
+        this.key = key;
+        this.value = value;
+        this.headers = headers;
         this.leaderEpoch = leaderEpoch;
         this.keys = keys;
         this.values = values;
@@ -43,12 +65,12 @@ public final class ConsumerRecord<K, V> {
     }
 
     public long offset() {
-        return record.offset();
+        return offset;
     }
 
     /** Returns the producer's timestamp in milliseconds since the epoch, or -1 if the record has none. */
     public long timestamp() {
-        return record.timestamp();
+        return timestamp;
     }
 
     /** The Raft term of the leader that appended the record. */
@@ -62,7 +84,7 @@ public final class ConsumerRecord<K, V> {
      * @throws DecodingException if the serde cannot read the bytes
      */
     public @Nullable K key() {
-        return decode("key", record.key(), keys);
+        return decode("key", key, keys);
     }
 
     /**
@@ -71,23 +93,21 @@ public final class ConsumerRecord<K, V> {
      * @throws DecodingException if the serde cannot read the bytes
      */
     public @Nullable V value() {
-        return decode("value", record.value(), values);
+        return decode("value", value, values);
     }
 
     /** A copy of the key's bytes; null if there is none. */
     public byte @Nullable [] keyBytes() {
-        return copy(record.key());
+        return Record.copy(key);
     }
 
     /** A copy of the value's bytes; null if there is none. */
     public byte @Nullable [] valueBytes() {
-        return copy(record.value());
+        return Record.copy(value);
     }
 
     public List<Header> headers() {
-        return record.headers().stream()
-                .map(header -> Header.of(header.key(), copy(header.value())))
-                .toList();
+        return headers.get();
     }
 
     /** Shows topic, partition and offset, but never the key or value. */
@@ -97,7 +117,7 @@ public final class ConsumerRecord<K, V> {
     }
 
     private <T> @Nullable T decode(String part, @Nullable ByteBuffer bytes, Serde<T> serde) {
-        byte[] copy = copy(bytes);
+        byte[] copy = Record.copy(bytes);
         if (copy == null) {
             return null;
         }
@@ -106,14 +126,5 @@ public final class ConsumerRecord<K, V> {
         } catch (RuntimeException e) {
             throw new DecodingException(part, topicPartition, offset(), copy.length, e);
         }
-    }
-
-    private static byte @Nullable [] copy(@Nullable ByteBuffer bytes) {
-        if (bytes == null) {
-            return null;
-        }
-        byte[] copy = new byte[bytes.remaining()];
-        bytes.duplicate().get(copy);
-        return copy;
     }
 }

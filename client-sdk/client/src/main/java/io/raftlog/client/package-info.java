@@ -1,6 +1,7 @@
 /**
- * The client for applications: producers, consumers and admin, and the values they use. The API does not depend on the
- * transport.
+ * The client for applications: producers, consumers and admin. The API is this package, {@code admin} and {@code
+ * error}, with the values that their signatures name. It does not depend on the transport. Everything below {@code
+ * internal} may change in any release.
  */
 @NullMarked
 package io.raftlog.client;

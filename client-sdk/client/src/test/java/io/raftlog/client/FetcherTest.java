@@ -2,12 +2,12 @@ package io.raftlog.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.client.consumer.FetchEvent;
-import io.raftlog.client.consumer.FetchSettings;
-import io.raftlog.client.consumer.Fetcher;
 import io.raftlog.client.fake.Conditions;
 import io.raftlog.client.fake.FakeCluster;
-import io.raftlog.client.routing.ClusterRouter;
+import io.raftlog.client.internal.consumer.FetchEvent;
+import io.raftlog.client.internal.consumer.FetchSettings;
+import io.raftlog.client.internal.consumer.Fetcher;
+import io.raftlog.client.internal.routing.ClusterRouter;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.record.RecordBatch;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.raftlog.client.error.OffsetOutOfRangeException;
 import io.raftlog.client.error.RefusedException;
-import io.raftlog.client.group.CoordinatorClient.InFlight;
+import io.raftlog.client.internal.group.CoordinatorClient.InFlight;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;

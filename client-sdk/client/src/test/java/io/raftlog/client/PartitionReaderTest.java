@@ -3,8 +3,8 @@ package io.raftlog.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import io.raftlog.client.consumer.FetchEvent;
-import io.raftlog.client.consumer.PartitionReader;
+import io.raftlog.client.internal.consumer.FetchEvent;
+import io.raftlog.client.internal.consumer.PartitionReader;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;

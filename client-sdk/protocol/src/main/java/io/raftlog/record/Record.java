@@ -58,6 +58,16 @@ public final class Record {
         return slice(valuePosition, valueLength);
     }
 
+    /** Copies a key or a value, and leaves its position as it is. */
+    public static byte @Nullable [] copy(@Nullable ByteBuffer view) {
+        if (view == null) {
+            return null;
+        }
+        byte[] copy = new byte[view.remaining()];
+        view.duplicate().get(copy);
+        return copy;
+    }
+
     /** The number of headers. Unlike {@link #headers}, it decodes nothing. */
     public int headerCount() {
         return headerCount;

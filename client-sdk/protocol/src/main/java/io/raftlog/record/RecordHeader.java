@@ -19,4 +19,9 @@ public record RecordHeader(String key, @Nullable ByteBuffer value) {
     public @Nullable ByteBuffer value() {
         return value == null ? null : value.duplicate();
     }
+
+    /** A copy of the value. */
+    public byte @Nullable [] valueBytes() {
+        return Record.copy(value);
+    }
 }

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Thread-safe.
  */
+@Unstable
 public interface Copies {
     /** An offset that a group has committed. */
     record CommittedOffset(PartitionId partition, long offset, String metadata) {}

@@ -19,6 +19,7 @@ import java.util.OptionalInt;
  * @param formerLeader the last leader that the winner knew
  * @param silence the time from the former leader's last heartbeat until the election was won; only for a failover
  */
+@Unstable
 public record Election(
         Optional<PartitionId> partition,
         Optional<TopicPartition> topicPartition,

@@ -10,4 +10,5 @@ import io.raftlog.protocol.Severity;
  *
  * @param hint the suggested remedy, usually a command; may be empty
  */
+@Unstable
 public record NodeNotice(ErrorCode code, String message, String hint, Severity severity) {}

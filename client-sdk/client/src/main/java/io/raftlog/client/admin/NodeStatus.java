@@ -24,6 +24,7 @@ import java.util.OptionalInt;
  * @param elections the last 256 elections that the node has won since it started, the oldest first
  * @param disk the file system that has the node's data directory
  */
+@Unstable
 public record NodeStatus(
         int nodeId,
         String clusterId,

@@ -12,4 +12,5 @@ import java.util.Optional;
  * @param topicPartition the partition by topic name; empty if the client does not know the topic id
  * @param reason which file is affected, and what is wrong with it
  */
+@Unstable
 public record QuarantinedReplica(PartitionId partition, Optional<TopicPartition> topicPartition, String reason) {}

@@ -20,6 +20,7 @@ import java.util.OptionalInt;
  * @param logEndOffset the end of this replica's log, exclusive; at least the high watermark
  * @param followers the status of the followers; empty unless this replica is the leader
  */
+@Unstable
 public record ReplicaStatus(
         PartitionId partition,
         Optional<TopicPartition> topicPartition,

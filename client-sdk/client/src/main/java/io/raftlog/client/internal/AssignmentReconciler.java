@@ -1,11 +1,11 @@
 package io.raftlog.client.internal;
 
 import io.raftlog.client.error.RefusedException;
-import io.raftlog.client.group.AssignmentChange;
-import io.raftlog.client.group.GroupSession;
-import io.raftlog.client.routing.CallFailedException;
-import io.raftlog.client.routing.ClientClock;
-import io.raftlog.client.routing.Failure;
+import io.raftlog.client.internal.group.AssignmentChange;
+import io.raftlog.client.internal.group.GroupSession;
+import io.raftlog.client.internal.routing.CallFailedException;
+import io.raftlog.client.internal.routing.ClientClock;
+import io.raftlog.client.internal.routing.Failure;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;

@@ -1,12 +1,12 @@
 package io.raftlog.client.internal;
 
-import io.raftlog.client.group.CoordinatorClient;
-import io.raftlog.client.group.MemberIdentity;
-import io.raftlog.client.group.Membership;
-import io.raftlog.client.routing.CallFailedException;
-import io.raftlog.client.routing.ClientTimer;
-import io.raftlog.client.routing.Failure;
-import io.raftlog.client.routing.ProducerIdentity;
+import io.raftlog.client.internal.group.CoordinatorClient;
+import io.raftlog.client.internal.group.MemberIdentity;
+import io.raftlog.client.internal.group.Membership;
+import io.raftlog.client.internal.routing.CallFailedException;
+import io.raftlog.client.internal.routing.ClientTimer;
+import io.raftlog.client.internal.routing.Failure;
+import io.raftlog.client.internal.routing.ProducerIdentity;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.raftlog.client.internal;
 
-import io.raftlog.client.routing.CachedTopic;
+import io.raftlog.client.internal.routing.CachedTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import java.util.concurrent.atomic.AtomicLong;

@@ -2,10 +2,10 @@ package io.raftlog.client.internal;
 
 import io.raftlog.client.OffsetAndTimestamp;
 import io.raftlog.client.StartFrom;
-import io.raftlog.client.routing.CachedTopic;
-import io.raftlog.client.routing.ClusterRouter;
-import io.raftlog.client.routing.Failures;
-import io.raftlog.client.routing.OffsetQuery;
+import io.raftlog.client.internal.routing.CachedTopic;
+import io.raftlog.client.internal.routing.ClusterRouter;
+import io.raftlog.client.internal.routing.Failures;
+import io.raftlog.client.internal.routing.OffsetQuery;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.v1.ListedOffset;
 import java.time.Instant;

@@ -2,18 +2,20 @@ package io.raftlog.client.internal;
 
 import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.ConsumerRecords;
+import io.raftlog.client.Header;
 import io.raftlog.client.OnTruncated;
 import io.raftlog.client.Serde;
-import io.raftlog.client.consumer.FetchEvent;
-import io.raftlog.client.consumer.FetchSettings;
-import io.raftlog.client.consumer.Fetcher;
-import io.raftlog.client.consumer.PartitionReader;
 import io.raftlog.client.error.OffsetOutOfRangeException;
 import io.raftlog.client.error.RefusedException;
-import io.raftlog.client.routing.CachedTopic;
-import io.raftlog.client.routing.ClusterRouter;
+import io.raftlog.client.internal.consumer.FetchEvent;
+import io.raftlog.client.internal.consumer.FetchSettings;
+import io.raftlog.client.internal.consumer.Fetcher;
+import io.raftlog.client.internal.consumer.PartitionReader;
+import io.raftlog.client.internal.routing.CachedTopic;
+import io.raftlog.client.internal.routing.ClusterRouter;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.record.Record;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * The partitions that a consumer reads, with a fetcher that prefetches.
@@ -220,9 +223,8 @@ final class PartitionReaders<K, V> {
             }
             if (!each.isPaused()) {
                 List<ConsumerRecord<K, V>> records = new ArrayList<>();
-                remaining -= each.reader.read(
-                        remaining,
-                        (record, epoch) -> records.add(new ConsumerRecord<>(each.name, record, epoch, keys, values)));
+                remaining -=
+                        each.reader.read(remaining, (record, epoch) -> records.add(decode(each.name, record, epoch)));
                 if (!records.isEmpty()) {
                     read.put(each.name, Collections.unmodifiableList(records));
                 }
@@ -236,5 +238,21 @@ final class PartitionReaders<K, V> {
             }
         }
         return new ConsumerRecords<>(read);
+    }
+
+    private ConsumerRecord<K, V> decode(TopicPartition partition, Record record, int leaderEpoch) {
+        Supplier<List<Header>> headers = () -> record.headers().stream()
+                .map(header -> Header.of(header.key(), header.valueBytes()))
+                .toList();
+        return new ConsumerRecord<>(
+                partition,
+                record.offset(),
+                record.timestamp(),
+                leaderEpoch,
+                record.key(),
+                record.value(),
+                headers,
+                keys,
+                values);
     }
 }

@@ -1,9 +1,9 @@
 package io.raftlog.client.internal;
 
 import io.raftlog.client.RecordMetadata;
-import io.raftlog.client.producer.DeliveryCallback;
-import io.raftlog.client.routing.Failure;
-import io.raftlog.client.routing.Failures;
+import io.raftlog.client.internal.producer.DeliveryCallback;
+import io.raftlog.client.internal.routing.Failure;
+import io.raftlog.client.internal.routing.Failures;
 import io.raftlog.model.TopicPartition;
 import java.util.concurrent.CompletableFuture;
 

@@ -2,7 +2,7 @@ package io.raftlog.client.internal;
 
 import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.ConsumerRecords;
-import io.raftlog.client.routing.ClientClock;
+import io.raftlog.client.internal.routing.ClientClock;
 import io.raftlog.model.TopicPartition;
 import java.util.HashMap;
 import java.util.List;

@@ -2,12 +2,12 @@ package io.raftlog.client.internal;
 
 import io.raftlog.client.StartFrom;
 import io.raftlog.client.error.RefusedException;
-import io.raftlog.client.group.CoordinatorClient;
-import io.raftlog.client.group.CoordinatorClient.CommittedOffset;
-import io.raftlog.client.group.GroupSession;
-import io.raftlog.client.routing.CachedTopic;
-import io.raftlog.client.routing.ClusterRouter;
-import io.raftlog.client.routing.Failures;
+import io.raftlog.client.internal.group.CoordinatorClient;
+import io.raftlog.client.internal.group.CoordinatorClient.CommittedOffset;
+import io.raftlog.client.internal.group.GroupSession;
+import io.raftlog.client.internal.routing.CachedTopic;
+import io.raftlog.client.internal.routing.ClusterRouter;
+import io.raftlog.client.internal.routing.Failures;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;

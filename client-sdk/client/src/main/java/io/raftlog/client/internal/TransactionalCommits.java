@@ -1,15 +1,15 @@
 package io.raftlog.client.internal;
 
-import io.raftlog.client.producer.DeliveryCallback;
-import io.raftlog.client.producer.EncodedRecord;
-import io.raftlog.client.producer.ProducerSettings;
-import io.raftlog.client.producer.RecordSender;
-import io.raftlog.client.routing.CallFailedException;
-import io.raftlog.client.routing.ClusterMetadata;
-import io.raftlog.client.routing.ClusterRouter;
-import io.raftlog.client.routing.Failure;
-import io.raftlog.client.routing.Failures;
-import io.raftlog.client.routing.ProducerIdentity;
+import io.raftlog.client.internal.producer.DeliveryCallback;
+import io.raftlog.client.internal.producer.EncodedRecord;
+import io.raftlog.client.internal.producer.ProducerSettings;
+import io.raftlog.client.internal.producer.RecordSender;
+import io.raftlog.client.internal.routing.CallFailedException;
+import io.raftlog.client.internal.routing.ClusterMetadata;
+import io.raftlog.client.internal.routing.ClusterRouter;
+import io.raftlog.client.internal.routing.Failure;
+import io.raftlog.client.internal.routing.Failures;
+import io.raftlog.client.internal.routing.ProducerIdentity;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.CompressionCodec;

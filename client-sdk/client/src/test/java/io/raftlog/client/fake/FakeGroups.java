@@ -2,7 +2,7 @@ package io.raftlog.client.fake;
 
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.raftlog.client.group.CoordinatorClient;
+import io.raftlog.client.internal.group.CoordinatorClient;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;

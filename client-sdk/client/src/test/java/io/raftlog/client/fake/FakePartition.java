@@ -1,7 +1,7 @@
 package io.raftlog.client.fake;
 
 import com.google.protobuf.ByteString;
-import io.raftlog.client.routing.ProducerIdentity;
+import io.raftlog.client.internal.routing.ProducerIdentity;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.Error;

@@ -1,6 +1,6 @@
 package io.raftlog.client.fake;
 
-import io.raftlog.client.routing.ClientClock;
+import io.raftlog.client.internal.routing.ClientClock;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

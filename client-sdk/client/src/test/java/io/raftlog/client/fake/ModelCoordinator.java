@@ -1,13 +1,13 @@
 package io.raftlog.client.fake;
 
-import io.raftlog.client.group.CoordinatorClient;
-import io.raftlog.client.group.MemberHeartbeat;
-import io.raftlog.client.group.MemberHeartbeatResponse;
-import io.raftlog.client.group.MemberIdentity;
-import io.raftlog.client.group.MemberProfile;
-import io.raftlog.client.routing.CallFailedException;
-import io.raftlog.client.routing.Failure;
-import io.raftlog.client.routing.ProducerIdentity;
+import io.raftlog.client.internal.group.CoordinatorClient;
+import io.raftlog.client.internal.group.MemberHeartbeat;
+import io.raftlog.client.internal.group.MemberHeartbeatResponse;
+import io.raftlog.client.internal.group.MemberIdentity;
+import io.raftlog.client.internal.group.MemberProfile;
+import io.raftlog.client.internal.routing.CallFailedException;
+import io.raftlog.client.internal.routing.Failure;
+import io.raftlog.client.internal.routing.ProducerIdentity;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;

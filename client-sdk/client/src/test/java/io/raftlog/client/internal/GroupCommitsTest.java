@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.client.fake.FakeCluster;
-import io.raftlog.client.group.CoordinatorClient;
-import io.raftlog.client.group.MemberIdentity;
-import io.raftlog.client.group.Membership;
-import io.raftlog.client.routing.CachedTopic;
-import io.raftlog.client.routing.ClusterRouter;
-import io.raftlog.client.routing.Failure;
+import io.raftlog.client.internal.group.CoordinatorClient;
+import io.raftlog.client.internal.group.MemberIdentity;
+import io.raftlog.client.internal.group.Membership;
+import io.raftlog.client.internal.routing.CachedTopic;
+import io.raftlog.client.internal.routing.ClusterRouter;
+import io.raftlog.client.internal.routing.Failure;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import java.lang.reflect.Proxy;

@@ -9,16 +9,16 @@ import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.fake.FakePartition;
 import io.raftlog.client.fake.ModelCoordinator;
 import io.raftlog.client.fake.UnreliableCoordinator;
-import io.raftlog.client.group.GroupSubscription;
-import io.raftlog.client.group.MemberHeartbeat;
-import io.raftlog.client.group.MemberHeartbeatResponse;
-import io.raftlog.client.group.MemberIdentity;
-import io.raftlog.client.group.MemberProfile;
-import io.raftlog.client.group.Membership;
-import io.raftlog.client.producer.RecordSender;
-import io.raftlog.client.routing.CachedTopic;
-import io.raftlog.client.routing.CallFailedException;
-import io.raftlog.client.routing.ClusterRouter;
+import io.raftlog.client.internal.group.GroupSubscription;
+import io.raftlog.client.internal.group.MemberHeartbeat;
+import io.raftlog.client.internal.group.MemberHeartbeatResponse;
+import io.raftlog.client.internal.group.MemberIdentity;
+import io.raftlog.client.internal.group.MemberProfile;
+import io.raftlog.client.internal.group.Membership;
+import io.raftlog.client.internal.producer.RecordSender;
+import io.raftlog.client.internal.routing.CachedTopic;
+import io.raftlog.client.internal.routing.CallFailedException;
+import io.raftlog.client.internal.routing.ClusterRouter;
 import io.raftlog.common.Futures;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
@@ -243,7 +243,15 @@ final class ProcessSimulation implements AutoCloseable {
                 long end = Math.min(RECORDS, position.getValue() + count);
                 for (Record record : INPUT.subList(position.getValue().intValue(), (int) end)) {
                     output.handle(new ConsumerRecord<>(
-                            position.getKey().name(), record, 1, Serdes.long64(), Serdes.long64()));
+                            position.getKey().name(),
+                            record.offset(),
+                            record.timestamp(),
+                            1,
+                            record.key(),
+                            record.value(),
+                            List::of,
+                            Serdes.long64(),
+                            Serdes.long64()));
                 }
                 position.setValue(end);
             }

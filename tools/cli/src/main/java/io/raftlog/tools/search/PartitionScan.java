@@ -1,7 +1,5 @@
 package io.raftlog.tools.search;
 
-import io.raftlog.client.ConsumerRecord;
-import io.raftlog.client.Serdes;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.CorruptBatchException;
@@ -209,8 +207,17 @@ final class PartitionScan {
             skip(offset, lastTimestamp, "too large for this search: it has " + Units.bytes(bytes));
             return;
         }
-        RecordView view =
-                RecordView.of(new ConsumerRecord<>(partition, record, leaderEpoch, Serdes.bytes(), Serdes.bytes()));
+        RecordView view = new RecordView(
+                partition.topic(),
+                partition.partition(),
+                record.offset(),
+                leaderEpoch,
+                record.timestamp(),
+                Record.copy(record.key()),
+                Record.copy(record.value()),
+                record.headers().stream()
+                        .map(header -> new RecordView.HeaderView(header.key(), header.valueBytes()))
+                        .toList());
         if (search.filter().matches(view)) {
             add(new Hit.Match(view), bytes + (long) OBJECT_BYTES * record.headerCount());
         }

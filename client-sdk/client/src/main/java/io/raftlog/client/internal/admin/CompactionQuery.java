@@ -1,10 +1,10 @@
 package io.raftlog.client.internal.admin;
 
 import io.raftlog.client.admin.CompactionReport;
-import io.raftlog.client.routing.CachedTopic;
-import io.raftlog.client.routing.CallFailedException;
-import io.raftlog.client.routing.ClusterRouter;
-import io.raftlog.client.routing.Failure;
+import io.raftlog.client.internal.routing.CachedTopic;
+import io.raftlog.client.internal.routing.CallFailedException;
+import io.raftlog.client.internal.routing.ClusterRouter;
+import io.raftlog.client.internal.routing.Failure;
 import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ByteStrings;

@@ -8,7 +8,7 @@ import io.raftlog.client.admin.GroupRebalance;
 import io.raftlog.client.admin.GroupState;
 import io.raftlog.client.admin.InFlightRecord;
 import io.raftlog.client.admin.OffsetReset;
-import io.raftlog.client.routing.ClientWire;
+import io.raftlog.client.internal.routing.ClientWire;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;

@@ -3,8 +3,8 @@ package io.raftlog.client.internal.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftlog.client.routing.CallFailedException;
-import io.raftlog.client.routing.ClientWire;
+import io.raftlog.client.internal.routing.CallFailedException;
+import io.raftlog.client.internal.routing.ClientWire;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.GetGroupLagResponse;
