@@ -11,7 +11,6 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.cli.command.ReadingRange;
-import io.raftlog.tools.cli.command.Topics;
 import io.raftlog.tools.cli.format.LogPosition;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.nio.ByteBuffer;
@@ -158,7 +157,7 @@ public final class TopicSearch {
     }
 
     private List<Bounds> bounds(List<Integer> numbers, LogPosition from, LogPosition to) {
-        numbers.forEach(partition -> Topics.requirePartition(topic, partition));
+        numbers.forEach(partition -> ReadingRange.requirePartition(topic, partition));
         List<TopicPartition> partitions = IntStream.range(0, topic.partitions().size())
                 .filter(partition -> numbers.isEmpty() || numbers.contains(partition))
                 .mapToObj(partition -> new TopicPartition(topic.name(), partition))

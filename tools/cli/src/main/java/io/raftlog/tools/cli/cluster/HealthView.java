@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
+import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.TopicPartition;
@@ -14,6 +15,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -264,5 +266,11 @@ public record HealthView(
             lines.add("  show the progress of the upgrade:  raftlog cluster upgrade");
         }
         return lines;
+    }
+
+    /** A node's state in the metadata, in one word. A draining node without replicas is {@code drained}. */
+    public static String stateOf(PlacementDescription.Member node) {
+        boolean drained = node.state() == PlacementDescription.State.DRAINING && node.replicas() == 0;
+        return drained ? "drained" : node.state().name().toLowerCase(Locale.ROOT);
     }
 }

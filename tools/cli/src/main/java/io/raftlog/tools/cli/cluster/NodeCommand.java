@@ -39,11 +39,6 @@ import picocli.CommandLine.Parameters;
             NodeCommand.Remove.class
         })
 public final class NodeCommand {
-    /** A node's state in the metadata, in one word. A draining node without replicas is {@code drained}. */
-    public static String state(PlacementDescription.Member node) {
-        boolean drained = node.state() == PlacementDescription.State.DRAINING && node.replicas() == 0;
-        return drained ? "drained" : node.state().name().toLowerCase(Locale.ROOT);
-    }
 
     @Command(name = "list", description = "Show the registered nodes, their replicas and their state.")
     static final class ListNodes extends Subcommand {
@@ -84,7 +79,7 @@ public final class NodeCommand {
                         node.nodeId(),
                         node.address().toString(),
                         rack,
-                        NodeCommand.state(node),
+                        HealthView.stateOf(node),
                         node.maintenanceUntil()
                                 .map(end -> end.truncatedTo(ChronoUnit.SECONDS))
                                 .orElse(null),

@@ -7,6 +7,7 @@ import io.raftlog.client.admin.ReplicaTarget;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
+import io.raftlog.tools.cli.command.ReadingRange;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.command.Topics;
 import io.raftlog.tools.cli.output.ExitCode;
@@ -157,7 +158,7 @@ public final class PartitionCommand {
         protected ExitCode run() throws Exception {
             Placement placement = admin().placement();
             if (dryRun) {
-                Topics.requirePartition(Topics.find(this, partition.topic()), partition.partition());
+                ReadingRange.requirePartition(Topics.find(this, partition.topic()), partition.partition());
                 output().print(inProgress(await(placement.describe())), this::wouldCancel);
                 return ExitCode.OK;
             }

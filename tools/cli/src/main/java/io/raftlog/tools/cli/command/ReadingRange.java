@@ -2,8 +2,11 @@ package io.raftlog.tools.cli.command;
 
 import io.raftlog.client.Consumer;
 import io.raftlog.client.OffsetAndTimestamp;
+import io.raftlog.client.admin.Topic;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.cli.format.LogPosition;
+import io.raftlog.tools.cli.output.CommandFailure;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
@@ -96,5 +99,15 @@ public final class ReadingRange {
         Map<TopicPartition, Long> offsets = new HashMap<>();
         partitions.forEach(partition -> offsets.put(partition, offset));
         return offsets;
+    }
+
+    /** Throws if the topic has no such partition. */
+    public static void requirePartition(Topic topic, int partition) {
+        int count = topic.partitions().size();
+        if (partition < 0 || partition >= count) {
+            throw CommandFailure.of(
+                    ErrorCode.UNKNOWN_PARTITION,
+                    "topic \"" + topic.name() + "\" has partitions 0 to " + (count - 1) + ", not " + partition);
+        }
     }
 }

@@ -32,16 +32,6 @@ public final class Topics {
         }
     }
 
-    /** Throws if the topic has no such partition. */
-    public static void requirePartition(Topic topic, int partition) {
-        int count = topic.partitions().size();
-        if (partition < 0 || partition >= count) {
-            throw CommandFailure.of(
-                    ErrorCode.UNKNOWN_PARTITION,
-                    "topic \"" + topic.name() + "\" has partitions 0 to " + (count - 1) + ", not " + partition);
-        }
-    }
-
     private static CommandFailure unknown(String name, List<Topic> all, String cluster) {
         List<String> advice = new ArrayList<>();
         List<String> suggestions =

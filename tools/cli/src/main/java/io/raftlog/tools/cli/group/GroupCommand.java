@@ -64,7 +64,8 @@ public final class GroupCommand {
         protected ExitCode run() throws Exception {
             CompletableFuture<GroupDescription> described = admin().describeGroup(group);
             CompletableFuture<GroupLag> lag = admin().groupLag(group);
-            GroupView view = GroupView.of(Groups.await(this, group, described), Groups.await(this, group, lag));
+            GroupView view =
+                    GroupView.of(GroupResponses.await(this, group, described), GroupResponses.await(this, group, lag));
             output().print(view, GroupView::lines);
             return ExitCode.OK;
         }
@@ -77,9 +78,10 @@ public final class GroupCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            List<GroupView.Member> members = Groups.await(this, group, admin().describeGroup(group)).members().stream()
-                    .map(GroupView.Member::of)
-                    .toList();
+            List<GroupView.Member> members =
+                    GroupResponses.await(this, group, admin().describeGroup(group)).members().stream()
+                            .map(GroupView.Member::of)
+                            .toList();
             printList(
                     members,
                     this::table,
@@ -124,7 +126,7 @@ public final class GroupCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            List<GroupRebalance> history = Groups.await(this, group, admin().groupHistory(group, limit));
+            List<GroupRebalance> history = GroupResponses.await(this, group, admin().groupHistory(group, limit));
             output().print(history, History::table);
             return ExitCode.OK;
         }
@@ -157,7 +159,7 @@ public final class GroupCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            OffsetReset undone = Groups.await(this, group, admin().undoReset(group, mode(!apply)));
+            OffsetReset undone = GroupResponses.await(this, group, admin().undoReset(group, mode(!apply)));
             String of = undone.undoneResetAt().map(at -> "the reset of " + at).orElse("the last reset");
             output().print(
                             undone,
@@ -191,11 +193,11 @@ public final class GroupCommand {
         @Override
         protected ExitCode run() throws Exception {
             // Report an unknown group before prompting for confirmation.
-            GroupDescription found = Groups.await(this, group, admin().describeGroup(group));
+            GroupDescription found = GroupResponses.await(this, group, admin().describeGroup(group));
             Groups.requireEmpty(found);
             if (!dryRun) {
                 confirm("This deletes the committed offsets of group " + group + ".", group);
-                Groups.await(this, group, admin().deleteGroup(group));
+                GroupResponses.await(this, group, admin().deleteGroup(group));
             }
             output().print(
                             new Deleted(group, !dryRun),

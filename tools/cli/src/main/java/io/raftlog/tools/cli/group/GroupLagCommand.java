@@ -28,7 +28,7 @@ final class GroupLagCommand extends Subcommand {
     @Override
     protected ExitCode run() throws Exception {
         if (group != null) {
-            GroupLag lag = Groups.await(this, group, admin().groupLag(group));
+            GroupLag lag = GroupResponses.await(this, group, admin().groupLag(group));
             output().print(lag, GroupLagCommand::ofOne);
             return ExitCode.OK;
         }

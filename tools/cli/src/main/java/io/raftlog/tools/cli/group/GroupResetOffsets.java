@@ -74,7 +74,7 @@ final class GroupResetOffsets extends ChangingSubcommand {
     protected ExitCode run() throws Exception {
         OffsetReset.Target target = arguments().target(Instant.now());
         OffsetReset.Scope scope = arguments().scope();
-        OffsetReset reset = Groups.await(this, group, admin().resetOffsets(group, scope, target, mode(!apply)));
+        OffsetReset reset = GroupResponses.await(this, group, admin().resetOffsets(group, scope, target, mode(!apply)));
         output().print(reset, result -> new OffsetResetView(result).lines(next(result)));
         return ExitCode.OK;
     }

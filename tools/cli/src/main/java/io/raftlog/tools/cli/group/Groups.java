@@ -1,59 +1,19 @@
 package io.raftlog.tools.cli.group;
 
 import io.raftlog.client.admin.GroupDescription;
-import io.raftlog.client.admin.GroupListing;
-import io.raftlog.client.error.RefusedException;
-import io.raftlog.metadata.DidYouMean;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
-import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 
-/** Lookups and formats that the group commands and the console share. */
+/** Checks and formats that the group commands and the console share. */
 public final class Groups {
     private static final int ID_CHARACTERS = 8;
 
     private Groups() {}
-
-    /** Waits for the response. If the group is unknown, the error suggests similar group ids. */
-    static <T> T await(Subcommand command, String group, CompletableFuture<T> response) throws Exception {
-        try {
-            return command.await(response);
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof RefusedException refused && refused.code() == ErrorCode.UNKNOWN_GROUP) {
-                throw unknown(
-                        group,
-                        command.await(command.admin().listGroups()).stream()
-                                .map(GroupListing::groupId)
-                                .toList(),
-                        command.bootstrapServers());
-            }
-            throw e;
-        }
-    }
-
-    private static CommandFailure unknown(String group, List<String> all, String cluster) {
-        List<String> hints = new ArrayList<>();
-        List<String> similar = DidYouMean.closest(group, all);
-        if (!similar.isEmpty()) {
-            hints.add("did you mean: "
-                    + String.join(", ", similar.stream().map(Names::shellWord).toList()));
-        }
-        hints.add("list all groups:  raftlog group list");
-        return CommandFailure.of(
-                ErrorCode.UNKNOWN_GROUP,
-                "group \"" + Names.printable(group) + "\" does not exist on the cluster at " + cluster + ".",
-                hints.toArray(String[]::new));
-    }
 
     /** Throws {@link CommandFailure} if the group has members. */
     public static void requireEmpty(GroupDescription group) {

@@ -249,7 +249,7 @@ public final class ConsumeCommand extends Subcommand {
     }
 
     private List<TopicPartition> selected(Topic found) {
-        partitions.forEach(partition -> Topics.requirePartition(found, partition));
+        partitions.forEach(partition -> ReadingRange.requirePartition(found, partition));
         return found.partitions().stream()
                 .map(Topic.Partition::partition)
                 .filter(partition -> partitions.isEmpty() || partitions.contains(partition))

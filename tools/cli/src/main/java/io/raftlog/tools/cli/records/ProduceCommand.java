@@ -10,6 +10,7 @@ import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.tools.cli.command.Progress;
+import io.raftlog.tools.cli.command.ReadingRange;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.command.Topics;
 import io.raftlog.tools.cli.format.LineFormat;
@@ -124,13 +125,13 @@ public final class ProduceCommand extends Subcommand {
     @Override
     protected ExitCode run() throws Exception {
         List<Header> parsedHeaders =
-                headers.stream().map(ProduceCommand::header).toList();
+                headers.stream().map(RecordLine::parseHeader).toList();
         InputRecords.Parser parser = parser();
         long startNanos = System.nanoTime();
         try (Lines lines = open()) {
             Topic found = Topics.find(this, topic);
             if (partition != null) {
-                Topics.requirePartition(found, partition);
+                ReadingRange.requirePartition(found, partition);
             }
             ProduceReport report = new ProduceReport(topic, stdio().out(), output().format());
             InputRecords records = new InputRecords(lines, parser);
@@ -223,14 +224,5 @@ public final class ProduceCommand extends Subcommand {
         }
         InputRecords.Parser whole = InputRecords.wholeLine(key);
         return inputFormat == null ? InputRecords.refusingEnvelopes(whole) : whole;
-    }
-
-    /** Parses {@code KEY:VALUE}. */
-    public static Header header(String text) {
-        int colon = text.indexOf(':');
-        if (colon < 1) {
-            throw CommandFailure.usage("\"" + text + "\" is not a header", "write it as key:value");
-        }
-        return Header.of(text.substring(0, colon), text.substring(colon + 1));
     }
 }

@@ -1,9 +1,11 @@
 package io.raftlog.tools.cli.records;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.raftlog.client.Header;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.cli.format.LineFormat;
 import io.raftlog.tools.cli.format.RecordView;
+import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.Json;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
@@ -158,5 +160,14 @@ public final class RecordLine {
             headers.add(new RecordView.HeaderView(text(key, "key"), bytes(header, "value")));
         }
         return headers;
+    }
+
+    /** Parses {@code KEY:VALUE}. */
+    public static Header parseHeader(String text) {
+        int colon = text.indexOf(':');
+        if (colon < 1) {
+            throw CommandFailure.usage("\"" + text + "\" is not a header", "write it as key:value");
+        }
+        return Header.of(text.substring(0, colon), text.substring(colon + 1));
     }
 }

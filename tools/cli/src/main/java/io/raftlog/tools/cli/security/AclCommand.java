@@ -16,12 +16,16 @@ import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
 
 @Command(
         name = "acl",
@@ -45,16 +49,16 @@ public final class AclCommand {
                 split = ",",
                 hideParamSyntax = true,
                 paramLabel = "OPERATION,..",
-                converter = AclWords.Operations.class,
-                completionCandidates = AclWords.Operations.class,
+                converter = Operations.class,
+                completionCandidates = Operations.class,
                 description = "${COMPLETION-CANDIDATES}.")
         List<Operation> operations = new ArrayList<>();
 
         @Parameters(
                 index = "2",
                 paramLabel = "TYPE",
-                converter = AclWords.ResourceTypes.class,
-                completionCandidates = AclWords.ResourceTypes.class,
+                converter = ResourceTypes.class,
+                completionCandidates = ResourceTypes.class,
                 description = "${COMPLETION-CANDIDATES}.")
         ResourceType type = ResourceType.TOPIC;
 
@@ -159,17 +163,11 @@ public final class AclCommand {
         protected ExitCode run() throws Exception {
             List<Acl> all = await(admin().security().listAcls());
             printList(
-                    AclView.of(user == null ? all : applyingTo(AclWords.user(user), all)),
+                    AclView.of(user == null ? all : AclWords.applyingTo(AclWords.user(user), all)),
                     AclView::table,
                     "no rules; add one:  raftlog acl add USER read topic NAME");
             return ExitCode.OK;
         }
-    }
-
-    /** Returns the rules for the user, and those for all users. */
-    public static List<Acl> applyingTo(String user, List<Acl> acls) {
-        List<String> principals = List.of(Acl.USER_PREFIX + user, Acl.USER_PREFIX + Acl.WILDCARD);
-        return acls.stream().filter(acl -> principals.contains(acl.principal())).toList();
     }
 
     @Command(
@@ -184,16 +182,16 @@ public final class AclCommand {
         @Parameters(
                 index = "1",
                 paramLabel = "OPERATION",
-                converter = AclWords.Operations.class,
-                completionCandidates = AclWords.Operations.class,
+                converter = Operations.class,
+                completionCandidates = Operations.class,
                 description = "An operation, as in acl add.")
         Operation operation = Operation.READ;
 
         @Parameters(
                 index = "2",
                 paramLabel = "TYPE",
-                converter = AclWords.ResourceTypes.class,
-                completionCandidates = AclWords.ResourceTypes.class,
+                converter = ResourceTypes.class,
+                completionCandidates = ResourceTypes.class,
                 description = "A type of resource, as in acl add.")
         ResourceType type = ResourceType.TOPIC;
 
@@ -276,6 +274,42 @@ public final class AclCommand {
                         + " without TLS or a login:  raftlog security status");
             }
             return ExitCode.OK;
+        }
+    }
+
+    /** Parses the constants of an enum, and lists them for the help and for completion. */
+    private abstract static class Constants<T extends Enum<T>> implements ITypeConverter<T>, Iterable<String> {
+        private final List<T> constants;
+
+        Constants(T[] constants) {
+            this.constants = Arrays.asList(constants);
+        }
+
+        /** Also accepts Kafka's spellings, such as {@code DescribeConfigs} and {@code DESCRIBE_CONFIGS}. */
+        @Override
+        public T convert(String text) {
+            return constants.stream()
+                    .filter(each -> each.name().replace("_", "").equalsIgnoreCase(text.replaceAll("[-_]", "")))
+                    .findFirst()
+                    .orElseThrow(() ->
+                            new TypeConversionException("\"" + text + "\" is none of " + String.join(", ", this)));
+        }
+
+        @Override
+        public Iterator<String> iterator() {
+            return constants.stream().map(AclWords::word).iterator();
+        }
+    }
+
+    static final class Operations extends Constants<Operation> {
+        Operations() {
+            super(Operation.values());
+        }
+    }
+
+    static final class ResourceTypes extends Constants<ResourceType> {
+        ResourceTypes() {
+            super(ResourceType.values());
         }
     }
 }

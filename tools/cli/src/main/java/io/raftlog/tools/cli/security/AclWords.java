@@ -7,53 +7,13 @@ import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.cli.output.CommandFailure;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ITypeConverter;
-import picocli.CommandLine.TypeConversionException;
 
 /** The words for ACLs on the command line, such as {@code shop read topic 'orders.*'}. */
 public final class AclWords {
     private AclWords() {}
-
-    /** Parses the constants of an enum, and lists them for the help and for completion. */
-    private abstract static class Constants<T extends Enum<T>> implements ITypeConverter<T>, Iterable<String> {
-        private final List<T> constants;
-
-        Constants(T[] constants) {
-            this.constants = Arrays.asList(constants);
-        }
-
-        /** Also accepts Kafka's spellings, such as {@code DescribeConfigs} and {@code DESCRIBE_CONFIGS}. */
-        @Override
-        public T convert(String text) {
-            return constants.stream()
-                    .filter(each -> each.name().replace("_", "").equalsIgnoreCase(text.replaceAll("[-_]", "")))
-                    .findFirst()
-                    .orElseThrow(() ->
-                            new TypeConversionException("\"" + text + "\" is none of " + String.join(", ", this)));
-        }
-
-        @Override
-        public Iterator<String> iterator() {
-            return constants.stream().map(AclWords::word).iterator();
-        }
-    }
-
-    static final class Operations extends Constants<Operation> {
-        Operations() {
-            super(Operation.values());
-        }
-    }
-
-    static final class ResourceTypes extends Constants<ResourceType> {
-        ResourceTypes() {
-            super(ResourceType.values());
-        }
-    }
 
     public static String word(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -129,5 +89,11 @@ public final class AclWords {
             words.add(pattern(acl));
         }
         return String.join(" ", words.stream().map(Names::shellWord).toList());
+    }
+
+    /** Returns the rules for the user, and those for all users. */
+    public static List<Acl> applyingTo(String user, List<Acl> acls) {
+        List<String> principals = List.of(Acl.USER_PREFIX + user, Acl.USER_PREFIX + Acl.WILDCARD);
+        return acls.stream().filter(acl -> principals.contains(acl.principal())).toList();
     }
 }

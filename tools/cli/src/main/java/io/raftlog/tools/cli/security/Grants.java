@@ -10,40 +10,20 @@ import io.raftlog.model.Acl.Operation;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import picocli.CommandLine.Option;
 
-/** The options that say what an application does, and the ACLs that follow from them. */
-public final class Grants {
-    @Option(names = "--writes", paramLabel = "TOPIC", split = ",", description = "It produces to these topics.")
-    List<String> writes = List.of();
-
-    @Option(names = "--reads", paramLabel = "TOPIC", split = ",", description = "It consumes these topics.")
-    List<String> reads = List.of();
-
-    @Option(names = "--creates", paramLabel = "TOPIC", split = ",", description = "It creates these topics.")
-    List<String> creates = List.of();
-
-    @Option(names = "--group", paramLabel = "GROUP", description = "It is a member of this group. May be repeated.")
-    List<String> groups = List.of();
-
-    @Option(
-            names = "--transactional-id",
-            paramLabel = "ID",
-            description = "It runs transactions with this id. May be repeated.")
-    List<String> transactionalIds = List.of();
-
-    @Option(
-            names = "--streams",
-            paramLabel = "APP",
-            description = "It is the Kafka Streams application with this id. It gets the group APP, and all topics and"
-                    + " transactional ids that begin with APP-.")
-    List<String> streamsApplications = List.of();
-
-    @Option(names = "--monitor", description = "It sees metrics, status, and the names of everything, but no records.")
-    boolean monitor;
-
-    @Option(names = "--admin", description = "It may do everything, including changes to users and rules.")
-    boolean admin;
+/**
+ * What an application does, and the ACLs that follow from that. The options of {@code raftlog user create} describe
+ * the components.
+ */
+public record Grants(
+        List<String> writes,
+        List<String> reads,
+        List<String> creates,
+        List<String> groups,
+        List<String> transactionalIds,
+        List<String> streamsApplications,
+        boolean monitor,
+        boolean admin) {
 
     public List<Acl> aclsOf(String user) {
         Set<Acl> acls = new TreeSet<>();

@@ -18,7 +18,6 @@ import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ExitCode;
 import io.raftlog.tools.cli.output.Table;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -42,18 +41,6 @@ import picocli.CommandLine.Parameters;
             UserCommand.Delete.class
         })
 public final class UserCommand {
-    /** Letters and digits need no quoting in any client's configuration. */
-    private static final String PASSWORD_ALPHABET = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
-
-    /** This many characters have more than 128 bits of entropy. */
-    private static final int PASSWORD_LENGTH = 24;
-
-    public static String generatePassword() {
-        return new SecureRandom()
-                .ints(PASSWORD_LENGTH, 0, PASSWORD_ALPHABET.length())
-                .mapToObj(index -> PASSWORD_ALPHABET.substring(index, index + 1))
-                .collect(Collectors.joining());
-    }
 
     private static String shownOnce(String password) {
         return "password: " + password + "   (shown only now)";
@@ -89,7 +76,7 @@ public final class UserCommand {
         String name = "";
 
         @Mixin
-        Grants grants = new Grants();
+        GrantOptions grants = new GrantOptions();
 
         @Mixin
         PasswordSource source = new PasswordSource();
@@ -124,13 +111,14 @@ public final class UserCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            List<Acl> acls = grants.aclsOf(name);
+            List<Acl> acls = grants.toGrants().aclsOf(name);
             Optional<String> given = source.readNew(stdio(), global(), name);
             if (noPassword && given.isPresent()) {
                 throw CommandFailure.usage("--no-password excludes the options that give a password");
             }
-            Optional<String> generated =
-                    noPassword || dryRun || given.isPresent() ? Optional.empty() : Optional.of(generatePassword());
+            Optional<String> generated = noPassword || dryRun || given.isPresent()
+                    ? Optional.empty()
+                    : Optional.of(RandomPassword.generate());
             List<ScramCredential> credentials =
                     given.or(() -> generated).map(ScramCredential::ofPassword).orElse(List.of());
             Security security = admin().security();
@@ -193,8 +181,7 @@ public final class UserCommand {
         @Override
         protected ExitCode run() throws Exception {
             UserListing user = find(this, name);
-            List<Acl> acls =
-                    AclCommand.applyingTo(name, await(admin().security().listAcls()));
+            List<Acl> acls = AclWords.applyingTo(name, await(admin().security().listAcls()));
             List<QuotaView> quotas = await(admin().security().listQuotas()).stream()
                     .filter(quota -> name.equals(quota.entity().user())
                             || QuotaEntity.DEFAULT.equals(quota.entity().user()))
@@ -238,7 +225,7 @@ public final class UserCommand {
         @Override
         protected ExitCode run() throws Exception {
             Optional<String> given = source.readNew(stdio(), global(), name);
-            String password = given.orElseGet(UserCommand::generatePassword);
+            String password = given.orElseGet(RandomPassword::generate);
             Security security = admin().security();
             await(
                     disconnect

@@ -5,7 +5,7 @@ import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaStatus;
-import io.raftlog.tools.cli.cluster.NodeCommand;
+import io.raftlog.tools.cli.cluster.HealthView;
 import io.raftlog.tools.console.raft.RaftPicture;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +30,7 @@ public record NodeView(RaftPicture.Node node, Optional<PlacementDescription.Memb
     /** The state in the metadata, such as {@code draining}; empty if the node is active. */
     public String membership() {
         return placed.filter(it -> it.state() != PlacementDescription.State.ACTIVE)
-                .map(NodeCommand::state)
+                .map(HealthView::stateOf)
                 .orElse("");
     }
 

@@ -1,7 +1,7 @@
 package io.raftlog.tools.console.records;
 
 import io.raftlog.client.admin.Topic;
-import io.raftlog.tools.cli.command.Topics;
+import io.raftlog.tools.cli.command.ReadingRange;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ErrorReport;
 import io.raftlog.tools.console.web.Links;
@@ -58,7 +58,7 @@ public record SearchPage(
         ErrorReport error = null;
         try {
             TopicSearch.Query parsed = form.query(Instant.now());
-            parsed.partitions().forEach(partition -> Topics.requirePartition(topic, partition));
+            parsed.partitions().forEach(partition -> ReadingRange.requirePartition(topic, partition));
             query = parsed;
         } catch (CommandFailure e) {
             error = ErrorReport.of(e);

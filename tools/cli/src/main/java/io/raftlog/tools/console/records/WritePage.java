@@ -6,7 +6,7 @@ import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RecordMetadata;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.protocol.ShellCommand;
-import io.raftlog.tools.cli.records.ProduceCommand;
+import io.raftlog.tools.cli.records.RecordLine;
 import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Request;
 import io.raftlog.tools.console.web.Response;
@@ -48,7 +48,7 @@ public record WritePage(String topic, int partitions, String apiUrl) {
                 request.param("headers")
                         .lines()
                         .filter(line -> !line.isBlank())
-                        .map(ProduceCommand::header)
+                        .map(RecordLine::parseHeader)
                         .toList());
         RecordMetadata written =
                 RecordsApi.send(request.client(), List.of(record)).get(0).get();

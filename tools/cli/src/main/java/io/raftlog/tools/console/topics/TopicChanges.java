@@ -10,7 +10,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
-import io.raftlog.tools.cli.command.Topics;
+import io.raftlog.tools.cli.command.ReadingRange;
 import io.raftlog.tools.cli.format.LogPosition;
 import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cli.output.ErrorReport;
@@ -160,7 +160,7 @@ final class TopicChanges {
         String before = request.param("before").strip();
         LogPosition position = LogPosition.parse(before, Instant.now());
         OptionalInt only = count(request, "partition");
-        only.ifPresent(partition -> Topics.requirePartition(topic, partition));
+        only.ifPresent(partition -> ReadingRange.requirePartition(topic, partition));
         List<TopicPartition> partitions = (only.isPresent()
                         ? only.stream()
                         : IntStream.range(0, topic.partitions().size()))

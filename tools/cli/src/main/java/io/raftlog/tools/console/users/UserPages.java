@@ -14,11 +14,10 @@ import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.Units;
 import io.raftlog.tools.cli.output.CommandFailure;
-import io.raftlog.tools.cli.security.AclCommand;
 import io.raftlog.tools.cli.security.AclView;
 import io.raftlog.tools.cli.security.AclWords;
 import io.raftlog.tools.cli.security.Grants;
-import io.raftlog.tools.cli.security.UserCommand;
+import io.raftlog.tools.cli.security.RandomPassword;
 import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Paging;
 import io.raftlog.tools.console.web.Plan;
@@ -33,7 +32,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import picocli.CommandLine;
 
 /** Lists and changes users and their ACLs. */
 public final class UserPages {
@@ -121,7 +119,7 @@ public final class UserPages {
                     security(request).explain(name, "", operation(request), type(request), resource(request))));
         }
         var view = new Details(
-                user, Paging.of(request, AclCommand.applyingTo(name, acls)), question, decision, request.mayChange());
+                user, Paging.of(request, AclWords.applyingTo(name, acls)), question, decision, request.mayChange());
         return Response.page(
                         name,
                         "users/user.jte",
@@ -134,13 +132,18 @@ public final class UserPages {
         String name = request.param("user").strip();
         List<String> options = new ArrayList<>();
         for (String option : List.of("writes", "reads", "group")) {
-            Stream.of(request.param(option).split(","))
-                    .filter(value -> !value.isBlank())
-                    .forEach(value -> options.add("--" + option + "=" + value.strip()));
+            names(request, option).forEach(value -> options.add("--" + option + "=" + value));
         }
         Stream.of("monitor", "admin").filter(request.param("role")::equals).forEach(role -> options.add("--" + role));
-        // The shown command is parsed, so that it cannot differ from what the page does.
-        List<Acl> acls = CommandLine.populateCommand(new Grants(), options.toArray(String[]::new))
+        List<Acl> acls = new Grants(
+                        names(request, "writes"),
+                        names(request, "reads"),
+                        List.of(),
+                        names(request, "group"),
+                        List.of(),
+                        List.of(),
+                        options.contains("--monitor"),
+                        options.contains("--admin"))
                 .aclsOf(name);
         if (request.mode() == ChangeMode.DRY_RUN) {
             ShellCommand command = ShellCommand.of("user create", name);
@@ -157,10 +160,17 @@ public final class UserPages {
                             acls)
                     .page("Create a user", command.toString());
         }
-        String password = UserCommand.generatePassword();
+        String password = RandomPassword.generate();
         request.await(security(request)
                 .createUser(new User(name, ScramCredential.ofPassword(password)), acls, ChangeMode.APPLY));
         return passwordPage(name, password);
+    }
+
+    private static List<String> names(Request request, String parameter) {
+        return Stream.of(request.param(parameter).split(","))
+                .map(String::strip)
+                .filter(name -> !name.isEmpty())
+                .toList();
     }
 
     private static Response resetPassword(Request request) throws Exception {
@@ -173,7 +183,7 @@ public final class UserPages {
             return Plan.of(request, summary, Links.to("users", name))
                     .page("Replace a password", (disconnects ? command.with("--disconnect") : command).toString());
         }
-        String password = UserCommand.generatePassword();
+        String password = RandomPassword.generate();
         request.await(
                 disconnects
                         ? security(request).setPasswordAndDisconnect(name, password)
