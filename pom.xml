@@ -20,6 +20,8 @@
     <module>raft-log</module>
     <module>partition-manager</module>
     <module>tools/local</module>
+    <module>tools/admin</module>
+    <module>tools/console</module>
     <module>tools/cli</module>
     <module>tools</module>
     <module>chaos-tests</module>
@@ -160,6 +162,16 @@
       <dependency>
         <groupId>io.raftlog</groupId>
         <artifactId>raftlog-local</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.raftlog</groupId>
+        <artifactId>raftlog-admin</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.raftlog</groupId>
+        <artifactId>raftlog-console</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

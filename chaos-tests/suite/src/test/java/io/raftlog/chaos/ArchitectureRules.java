@@ -60,6 +60,8 @@ class ArchitectureRules {
             Map.entry("checker", "checker"),
             Map.entry("tools.cluster", "local"),
             Map.entry("tools.proxy", "local"),
+            Map.entry("tools.admin", "admin"),
+            Map.entry("tools.console", "console"),
             Map.entry("tools", "cli"),
             Map.entry("verify", "verify"),
             Map.entry("fault", "verify"),

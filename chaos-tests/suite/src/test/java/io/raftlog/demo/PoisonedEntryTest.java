@@ -13,7 +13,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.FailStop;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.TestPorts;
-import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
 import java.io.IOException;

@@ -17,7 +17,7 @@ import io.raftlog.history.Read;
 import io.raftlog.history.Value;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.record.KeyPartitioner;
-import io.raftlog.tools.report.DemoVerdict;
+import io.raftlog.tools.admin.report.DemoVerdict;
 import io.raftlog.verify.ClientLibrary;
 import io.raftlog.verify.ReadRecord;
 import io.raftlog.verify.TopicScan;

@@ -1,6 +1,6 @@
 package io.raftlog.demo;
 
-import io.raftlog.tools.report.DemoVerdict;
+import io.raftlog.tools.admin.report.DemoVerdict;
 import java.util.List;
 
 /**

@@ -2,7 +2,7 @@ package io.raftlog.demo;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.raftlog.tools.Units;
+import io.raftlog.tools.admin.Units;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.function.LongPredicate;

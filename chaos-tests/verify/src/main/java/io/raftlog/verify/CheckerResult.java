@@ -6,7 +6,7 @@ import io.raftlog.checker.Settings;
 import io.raftlog.checker.Verdict;
 import io.raftlog.history.HistoryReader;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.tools.cli.output.Json;
+import io.raftlog.tools.admin.output.Json;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -10,7 +10,7 @@ import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.tools.cli.cluster.HealthView;
+import io.raftlog.tools.admin.cluster.HealthView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.raftlog.verify;
 
 import io.raftlog.tools.Version;
-import io.raftlog.tools.cli.output.Json;
+import io.raftlog.tools.admin.output.Json;
+import io.raftlog.tools.admin.report.ReportFolder;
+import io.raftlog.tools.admin.report.VerifyResult;
+import io.raftlog.tools.admin.report.VerifyResult.FaultResult;
+import io.raftlog.tools.admin.report.VerifyResult.Replicas;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
-import io.raftlog.tools.report.ReportFolder;
-import io.raftlog.tools.report.VerifyResult;
-import io.raftlog.tools.report.VerifyResult.FaultResult;
-import io.raftlog.tools.report.VerifyResult.Replicas;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

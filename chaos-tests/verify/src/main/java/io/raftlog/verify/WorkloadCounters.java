@@ -1,6 +1,6 @@
 package io.raftlog.verify;
 
-import io.raftlog.tools.report.VerifyResult;
+import io.raftlog.tools.admin.report.VerifyResult;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;

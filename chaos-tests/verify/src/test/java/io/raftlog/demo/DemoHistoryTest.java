@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.history.Read;
 import io.raftlog.history.Value;
-import io.raftlog.tools.report.DemoVerdict;
+import io.raftlog.tools.admin.report.DemoVerdict;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -7,7 +7,7 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.TestPorts;
-import io.raftlog.tools.report.VerifyResult;
+import io.raftlog.tools.admin.report.VerifyResult;
 import io.raftlog.verify.kafka.KafkaLibrary;
 import java.nio.file.Path;
 import java.time.Duration;

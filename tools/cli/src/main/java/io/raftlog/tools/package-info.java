@@ -1,4 +1,4 @@
-/** Classes that several tools share. */
+/** The version of this build. */
 @NullMarked
 package io.raftlog.tools;
 

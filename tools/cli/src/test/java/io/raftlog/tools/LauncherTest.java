@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.admin.output.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -383,6 +383,8 @@ class LauncherTest {
                 "chaos-tests/checker",
                 "chaos-tests/verify",
                 "tools/local",
+                "tools/admin",
+                "tools/console",
                 "tools/cli",
                 "tools")) {
             Files.createDirectories(clone.resolve(module).resolve("src/main"));

@@ -1,7 +1,7 @@
 package io.raftlog.verify.cli;
 
-import io.raftlog.tools.Units;
-import io.raftlog.tools.report.VerifyResult;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.report.VerifyResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.raftlog.verify.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.raftlog.tools.admin.output.Stdout;
 import io.raftlog.tools.cli.Main;
 import io.raftlog.tools.cli.command.Stdio;
-import io.raftlog.tools.cli.output.Stdout;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

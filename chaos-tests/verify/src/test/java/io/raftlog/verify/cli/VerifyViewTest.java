@@ -2,8 +2,8 @@ package io.raftlog.verify.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.tools.cli.output.Json;
-import io.raftlog.tools.report.VerifyResult;
+import io.raftlog.tools.admin.output.Json;
+import io.raftlog.tools.admin.report.VerifyResult;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -13,7 +13,7 @@ import io.raftlog.model.ScramMechanism;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
-import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.admin.output.CommandFailure;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;

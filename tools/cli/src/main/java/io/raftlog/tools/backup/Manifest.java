@@ -2,8 +2,8 @@ package io.raftlog.tools.backup;
 
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
-import io.raftlog.tools.cli.output.CommandFailure;
-import io.raftlog.tools.cli.output.Json;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.output.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

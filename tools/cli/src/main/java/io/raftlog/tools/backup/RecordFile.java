@@ -4,7 +4,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchValidator;
-import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.admin.output.CommandFailure;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;

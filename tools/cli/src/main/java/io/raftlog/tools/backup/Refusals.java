@@ -2,7 +2,7 @@ package io.raftlog.tools.backup;
 
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.protocol.Names;
-import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.admin.output.CommandFailure;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -9,6 +9,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.tools.admin.Pacer;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;

@@ -5,6 +5,7 @@ import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.RecordMetadata;
 import io.raftlog.client.Serdes;
+import io.raftlog.tools.admin.Pacer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;

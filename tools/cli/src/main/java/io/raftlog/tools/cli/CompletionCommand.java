@@ -1,7 +1,7 @@
 package io.raftlog.tools.cli;
 
+import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.command.Subcommand;
-import io.raftlog.tools.cli.output.ExitCode;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import picocli.AutoComplete;

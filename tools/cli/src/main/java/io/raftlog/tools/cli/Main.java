@@ -1,14 +1,14 @@
 package io.raftlog.tools.cli;
 
-import io.raftlog.tools.Units;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.format.LogPosition;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.output.ErrorReport;
+import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.output.Stdout;
 import io.raftlog.tools.cli.command.Size;
 import io.raftlog.tools.cli.command.Stdio;
 import io.raftlog.tools.cli.command.Subcommand;
-import io.raftlog.tools.cli.format.LogPosition;
-import io.raftlog.tools.cli.output.CommandFailure;
-import io.raftlog.tools.cli.output.ErrorReport;
-import io.raftlog.tools.cli.output.ExitCode;
-import io.raftlog.tools.cli.output.Stdout;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;

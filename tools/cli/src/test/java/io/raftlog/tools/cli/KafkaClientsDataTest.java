@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
-import io.raftlog.tools.cli.output.Json;
+import io.raftlog.tools.admin.output.Json;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.InputStream;
 import java.net.URI;

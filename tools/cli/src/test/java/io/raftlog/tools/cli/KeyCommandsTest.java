@@ -3,7 +3,7 @@ package io.raftlog.tools.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.tls.ClusterAuthority;
-import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.admin.output.ExitCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

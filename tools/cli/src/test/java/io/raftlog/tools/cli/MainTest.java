@@ -3,7 +3,7 @@ package io.raftlog.tools.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.tier.TestPorts;
-import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package io.raftlog.tools.cli;
 
-import static io.raftlog.tools.cli.output.ExitCode.DENIED;
-import static io.raftlog.tools.cli.output.ExitCode.FAILED;
-import static io.raftlog.tools.cli.output.ExitCode.NOT_FOUND;
-import static io.raftlog.tools.cli.output.ExitCode.USAGE;
+import static io.raftlog.tools.admin.output.ExitCode.DENIED;
+import static io.raftlog.tools.admin.output.ExitCode.FAILED;
+import static io.raftlog.tools.admin.output.ExitCode.NOT_FOUND;
+import static io.raftlog.tools.admin.output.ExitCode.USAGE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,8 +16,8 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
+import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.local.SecuredNodes;
-import io.raftlog.tools.cli.output.ExitCode;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;

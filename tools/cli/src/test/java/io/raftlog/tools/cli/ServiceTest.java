@@ -6,7 +6,7 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.FailStop;
-import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.admin.output.ExitCode;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.AccessDeniedException;

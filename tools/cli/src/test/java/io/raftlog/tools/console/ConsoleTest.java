@@ -221,7 +221,7 @@ class ConsoleTest {
 
     @Test
     void noTemplateBypassesEscapingOrThePolicy() throws IOException {
-        try (Stream<Path> files = Files.walk(Path.of("src/main/jte"))) {
+        try (Stream<Path> files = Files.walk(Path.of("../console/src/main/jte"))) {
             assertThat(files.filter(Files::isRegularFile))
                     .isNotEmpty()
                     .allSatisfy(file -> assertThat(Files.readString(file))

@@ -1,6 +1,6 @@
 package io.raftlog.tools.cli.backup;
 
-import io.raftlog.tools.Units;
+import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.backup.AccessCopy;
 import io.raftlog.tools.backup.Manifest;
 import io.raftlog.tools.backup.Manifest.Group;

@@ -1,13 +1,13 @@
 package io.raftlog.tools.cli.backup;
 
 import io.raftlog.client.admin.ChangeMode;
-import io.raftlog.tools.Units;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.backup.Restore;
 import io.raftlog.tools.backup.Restore.TopicPlan;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Progress;
-import io.raftlog.tools.cli.output.ExitCode;
-import io.raftlog.tools.cli.output.Table;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

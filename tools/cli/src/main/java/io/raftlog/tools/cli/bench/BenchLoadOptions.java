@@ -2,10 +2,10 @@ package io.raftlog.tools.cli.bench;
 
 import io.raftlog.client.admin.Topic;
 import io.raftlog.record.CompressionCodec;
-import io.raftlog.tools.Units;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.bench.Load;
 import io.raftlog.tools.cli.command.Size;
-import io.raftlog.tools.cli.output.CommandFailure;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -2,12 +2,12 @@ package io.raftlog.tools.cli.bench;
 
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Topic;
-import io.raftlog.tools.Units;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.bench.BenchTopic;
 import io.raftlog.tools.bench.ClusterUsage;
 import io.raftlog.tools.bench.Latency;
 import io.raftlog.tools.cli.command.Subcommand;
-import io.raftlog.tools.cli.output.CommandFailure;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;

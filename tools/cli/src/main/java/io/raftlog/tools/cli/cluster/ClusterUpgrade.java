@@ -2,9 +2,9 @@ package io.raftlog.tools.cli.cluster;
 
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeStatus;
+import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
-import io.raftlog.tools.cli.output.ExitCode;
-import io.raftlog.tools.cli.output.Table;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

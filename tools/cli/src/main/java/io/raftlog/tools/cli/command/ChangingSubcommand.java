@@ -1,6 +1,6 @@
 package io.raftlog.tools.cli.command;
 
-import io.raftlog.tools.cli.output.Output;
+import io.raftlog.tools.admin.output.Output;
 
 /** A command that modifies a cluster. Its confirmation prompts and its output include the cluster id. */
 public abstract class ChangingSubcommand extends Subcommand {

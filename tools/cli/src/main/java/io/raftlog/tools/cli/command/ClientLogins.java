@@ -8,7 +8,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tls.TlsFileException;
-import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.kafka.AdminSslEngineFactory;
 import io.raftlog.tools.kafka.ClientLogin;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.raftlog.tools.cli.command;
 
-import io.raftlog.tools.Units;
-import io.raftlog.tools.cli.output.OutputFormat;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.OutputFormat;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

@@ -5,7 +5,7 @@ import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.client.Profile;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.tls.TlsFiles;
-import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.admin.output.CommandFailure;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.raftlog.tools.cli.command;
 
 import io.raftlog.client.Profile;
-import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.admin.output.CommandFailure;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

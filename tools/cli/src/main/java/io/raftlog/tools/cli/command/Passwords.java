@@ -3,7 +3,7 @@ package io.raftlog.tools.cli.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftlog.protocol.Names;
-import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.admin.output.CommandFailure;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package io.raftlog.tools.cli.command;
 
-import io.raftlog.tools.cli.output.Stdout;
+import io.raftlog.tools.admin.output.Stdout;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.InputStream;

@@ -5,7 +5,7 @@ import io.raftlog.client.error.RefusedException;
 import io.raftlog.metadata.DidYouMean;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.ShellCommand;
-import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.admin.output.CommandFailure;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutionException;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
-import io.raftlog.tools.Units;
-import io.raftlog.tools.cli.output.ErrorReport;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.ErrorReport;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;

@@ -2,7 +2,7 @@ package io.raftlog.tools.cli.debug;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.admin.output.CommandFailure;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;

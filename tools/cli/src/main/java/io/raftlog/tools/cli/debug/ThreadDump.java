@@ -3,7 +3,7 @@ package io.raftlog.tools.cli.debug;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.cluster.ProcessIdentity;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;

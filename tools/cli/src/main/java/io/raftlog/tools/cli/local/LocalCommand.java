@@ -1,8 +1,8 @@
 package io.raftlog.tools.cli.local;
 
-import io.raftlog.tools.cli.output.ExitCode;
-import io.raftlog.tools.cli.output.Output;
-import io.raftlog.tools.cli.output.Table;
+import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.output.Output;
+import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.time.Duration;
 import java.util.ArrayList;

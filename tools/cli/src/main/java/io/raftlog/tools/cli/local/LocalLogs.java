@@ -1,9 +1,9 @@
 package io.raftlog.tools.cli.local;
 
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.tools.cli.output.CommandFailure;
-import io.raftlog.tools.cli.output.ExitCode;
-import io.raftlog.tools.cli.output.Stdout;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.output.Stdout;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.raftlog.tools.cli.local;
 
-import io.raftlog.tools.Units;
-import io.raftlog.tools.cli.output.CommandFailure;
-import io.raftlog.tools.cli.output.ErrorReport;
-import io.raftlog.tools.cli.output.ExitCode;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.output.ErrorReport;
+import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
 import io.raftlog.tools.cluster.LocalKeys;

@@ -1,9 +1,9 @@
 package io.raftlog.tools.cli.local;
 
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.tools.Units;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.cli.command.Subcommand;
-import io.raftlog.tools.cli.output.CommandFailure;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

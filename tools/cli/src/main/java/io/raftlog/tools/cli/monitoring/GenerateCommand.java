@@ -1,8 +1,8 @@
 package io.raftlog.tools.cli.monitoring;
 
+import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.output.Json;
 import io.raftlog.tools.cli.command.Subcommand;
-import io.raftlog.tools.cli.output.ExitCode;
-import io.raftlog.tools.cli.output.Json;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Objects;

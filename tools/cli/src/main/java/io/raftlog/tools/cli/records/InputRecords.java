@@ -1,7 +1,8 @@
 package io.raftlog.tools.cli.records;
 
-import io.raftlog.tools.cli.format.LineFormat;
-import io.raftlog.tools.cli.output.CommandFailure;
+import io.raftlog.tools.admin.format.LineFormat;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.records.RecordLine;
 import io.raftlog.tools.input.JsonField;
 import io.raftlog.tools.input.Lines;
 import java.io.IOException;

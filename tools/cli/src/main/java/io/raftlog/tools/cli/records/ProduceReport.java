@@ -2,12 +2,12 @@ package io.raftlog.tools.cli.records;
 
 import io.raftlog.client.RecordMetadata;
 import io.raftlog.client.error.RaftlogException;
-import io.raftlog.tools.Units;
-import io.raftlog.tools.cli.output.CommandFailure;
-import io.raftlog.tools.cli.output.Json;
-import io.raftlog.tools.cli.output.Output;
-import io.raftlog.tools.cli.output.OutputFormat;
-import io.raftlog.tools.cli.output.Stdout;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.output.Json;
+import io.raftlog.tools.admin.output.Output;
+import io.raftlog.tools.admin.output.OutputFormat;
+import io.raftlog.tools.admin.output.Stdout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

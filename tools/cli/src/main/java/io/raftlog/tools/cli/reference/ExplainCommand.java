@@ -1,9 +1,9 @@
 package io.raftlog.tools.cli.reference;
 
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.command.Subcommand;
-import io.raftlog.tools.cli.output.CommandFailure;
-import io.raftlog.tools.cli.output.ExitCode;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

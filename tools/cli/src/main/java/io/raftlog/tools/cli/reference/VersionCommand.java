@@ -1,8 +1,8 @@
 package io.raftlog.tools.cli.reference;
 
 import io.raftlog.tools.Version;
+import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.command.Subcommand;
-import io.raftlog.tools.cli.output.ExitCode;
 import java.util.List;
 import picocli.CommandLine.Command;
 

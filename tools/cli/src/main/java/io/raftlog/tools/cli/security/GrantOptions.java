@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.security;
 
+import io.raftlog.tools.admin.security.Grants;
 import java.util.List;
 import picocli.CommandLine.Option;
 

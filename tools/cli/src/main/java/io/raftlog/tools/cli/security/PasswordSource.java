@@ -1,9 +1,9 @@
 package io.raftlog.tools.cli.security;
 
+import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.cli.command.GlobalOptions;
 import io.raftlog.tools.cli.command.Passwords;
 import io.raftlog.tools.cli.command.Stdio;
-import io.raftlog.tools.cli.output.CommandFailure;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,11 +1,12 @@
 package io.raftlog.tools.cli.security;
 
 import io.raftlog.client.Profile;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.output.Table;
+import io.raftlog.tools.admin.security.AclWords;
 import io.raftlog.tools.cli.command.Profiles;
 import io.raftlog.tools.cli.command.Subcommand;
-import io.raftlog.tools.cli.output.CommandFailure;
-import io.raftlog.tools.cli.output.ExitCode;
-import io.raftlog.tools.cli.output.Table;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.raftlog.tools.cli.security;
 
 import io.raftlog.model.Quota;
 import io.raftlog.model.QuotaEntity;
-import io.raftlog.tools.Units;
-import io.raftlog.tools.cli.output.Table;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.Table;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -2,11 +2,11 @@ package io.raftlog.tools.cli.security;
 
 import io.raftlog.client.Profile;
 import io.raftlog.tls.CertifiedKey;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.output.SecretFile;
 import io.raftlog.tools.cli.command.ClientLogins;
 import io.raftlog.tools.cli.command.Subcommand;
-import io.raftlog.tools.cli.output.CommandFailure;
-import io.raftlog.tools.cli.output.ExitCode;
-import io.raftlog.tools.cli.output.SecretFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

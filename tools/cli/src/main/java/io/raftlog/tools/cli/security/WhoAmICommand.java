@@ -1,8 +1,9 @@
 package io.raftlog.tools.cli.security;
 
 import io.raftlog.client.admin.Identity;
+import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.security.AclWords;
 import io.raftlog.tools.cli.command.Subcommand;
-import io.raftlog.tools.cli.output.ExitCode;
 import java.util.List;
 import picocli.CommandLine.Command;
 

@@ -1,7 +1,7 @@
 package io.raftlog.tools.cli.topic;
 
 import io.raftlog.client.admin.CompactionReport;
-import io.raftlog.tools.cli.output.Table;
+import io.raftlog.tools.admin.output.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

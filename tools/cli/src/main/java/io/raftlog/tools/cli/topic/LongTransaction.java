@@ -4,7 +4,7 @@ import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ShellCommand;
-import io.raftlog.tools.Units;
+import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.cli.command.Subcommand;
 import java.time.Duration;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.raftlog.tools.cli.topic;
 
 import io.raftlog.client.admin.CompactionReport;
+import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Progress;
-import io.raftlog.tools.cli.output.ExitCode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

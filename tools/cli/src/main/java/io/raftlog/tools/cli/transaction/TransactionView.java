@@ -5,7 +5,7 @@ import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.client.admin.TransactionListing.State;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ShellCommand;
-import io.raftlog.tools.Units;
+import io.raftlog.tools.admin.Units;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.client.Profile;
-import io.raftlog.tools.cli.output.CommandFailure;
-import io.raftlog.tools.cli.output.Stdout;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.output.Stdout;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.OutputStream;

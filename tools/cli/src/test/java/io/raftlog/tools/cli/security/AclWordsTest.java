@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.model.Acl;
+import io.raftlog.tools.admin.security.AclWords;
 import io.raftlog.tools.cli.ShellWords;
 import java.util.List;
 import java.util.stream.Stream;

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.model.NodeAddress;
-import io.raftlog.tools.cli.output.ErrorReport;
-import io.raftlog.tools.cli.output.Json;
+import io.raftlog.tools.admin.output.ErrorReport;
+import io.raftlog.tools.admin.output.Json;
+import io.raftlog.tools.admin.report.VerifyResult;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.console.Console;
 import io.raftlog.tools.console.TestConsole;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Route;
 import io.raftlog.tools.console.web.WebServer;
-import io.raftlog.tools.report.VerifyResult;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;

@@ -1,7 +1,7 @@
 package io.raftlog.tools.console.raft;
 
-import static io.raftlog.tools.cli.cluster.ScriptedNode.node;
-import static io.raftlog.tools.cli.cluster.ScriptedNode.topic;
+import static io.raftlog.tools.admin.cluster.ScriptedNode.node;
+import static io.raftlog.tools.admin.cluster.ScriptedNode.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -11,8 +11,8 @@ import gg.jte.output.StringOutput;
 import io.raftlog.client.admin.Election.Cause;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.protocol.StatusLimits;
-import io.raftlog.tools.cli.cluster.RaftGroup;
-import io.raftlog.tools.cli.cluster.ScriptedNode;
+import io.raftlog.tools.admin.cluster.RaftGroup;
+import io.raftlog.tools.admin.cluster.ScriptedNode;
 import io.raftlog.tools.console.watch.ClusterSnapshot;
 import io.raftlog.tools.console.watch.Rates;
 import java.time.Duration;

@@ -1,5 +1,0 @@
-/** Parsers for the record formats and log positions of the command line. They do no I/O. */
-@NullMarked
-package io.raftlog.tools.cli.format;
-
-import org.jspecify.annotations.NullMarked;

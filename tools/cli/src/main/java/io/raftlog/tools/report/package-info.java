@@ -1,5 +1,0 @@
-/** The results of {@code raftlog verify} and {@code raftlog demo}. Those commands produce them, and the console shows them. */
-@NullMarked
-package io.raftlog.tools.report;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-package io.raftlog.tools.search;
-
-/** The direction in which a search reads each partition. */
-public enum Order {
-    OLDEST_FIRST,
-    NEWEST_FIRST
-}

@@ -1,9 +1,0 @@
-/**
- * Finds records in a topic. {@link io.raftlog.tools.search.RecordFilter} is the filter of {@code consume --where} and of
- * the console. {@link io.raftlog.tools.search.TopicSearch} reads one page of matches within a budget, and keeps nothing
- * between pages.
- */
-@NullMarked
-package io.raftlog.tools.search;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-@import io.raftlog.client.admin.Election
-@import io.raftlog.tools.cli.cluster.RaftGroup
-@import io.raftlog.tools.console.raft.ElectionWave
-@param Election.Cause cause
-<span class="badge ${ElectionWave.tone(cause)}">${RaftGroup.words(cause)}</span>
