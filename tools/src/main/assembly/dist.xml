@@ -22,6 +22,10 @@
   </fileSets>
   <files>
     <file>
+      <source>local/src/main/resources/io/raftlog/tools/cluster/jvm.options</source>
+      <outputDirectory>lib</outputDirectory>
+    </file>
+    <file>
       <source>../LICENSE</source>
     </file>
     <file>

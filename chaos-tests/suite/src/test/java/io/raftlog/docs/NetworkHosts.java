@@ -147,6 +147,9 @@ final class NetworkHosts implements AutoCloseable {
                                 .collect(Collectors.joining(" ")));
         Path jar = Files.createDirectories(content.resolve("lib")).resolve("raftlog-cli-" + version + ".jar");
         new JarOutputStream(Files.newOutputStream(jar), manifest).close();
+        Files.writeString(
+                jar.resolveSibling("jvm.options"),
+                Repository.read("tools/local/src/main/resources/io/raftlog/tools/cluster/jvm.options"));
         Path systemd = Files.createDirectories(content.resolve("systemd"));
         Files.writeString(
                 systemd.resolve("raftlog.service"), Repository.read("tools/release/src/systemd/raftlog.service"));

@@ -177,7 +177,7 @@ class FetchHandlerTest {
                 .isLessThan(500_000 + 401_000);
     }
 
-    /** At 2 MiB, half a G1 region on a node, a buffer would be a humongous allocation; see server-jvm.options. */
+    /** At 2 MiB, half a G1 region on a node, a buffer would be a humongous allocation; see jvm.options. */
     @Test
     void aPartitionReturnsLessThanTwoMebibytesAtATimeAndNoFetchWaitsForMore() {
         for (int batch = 0; batch < 4; batch++) {

@@ -23,7 +23,13 @@ final class RatisInternals {
     }
 
     static void set(Class<?> declaring, Object owner, String name, Object value) throws ReflectiveOperationException {
-        field(declaring, name).set(owner, value);
+        try {
+            field(declaring, name).set(owner, value);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(
+                    "the JVM does not let raftlog set a final field of Ratis; start it with --enable-final-field-mutation=ALL-UNNAMED, as bin/raftlog does",
+                    e);
+        }
     }
 
     /** Calls a method, found by its name and parameter count. Inherited methods are not searched. */

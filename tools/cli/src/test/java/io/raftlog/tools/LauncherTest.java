@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.cluster.JvmOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,6 +53,9 @@ class LauncherTest {
         Files.createDirectories(dist.resolve("lib"));
         Files.createFile(dist.resolve("lib/raftlog-cli-0.jar"));
         copy(TOOLS.resolve("src/main/dist/bin/raftlog"), dist.resolve("bin/raftlog"));
+        copy(
+                TOOLS.resolve("local/src/main/resources/io/raftlog/tools/cluster/jvm.options"),
+                dist.resolve("lib/jvm.options"));
     }
 
     @Test
@@ -168,13 +172,18 @@ class LauncherTest {
         assertThat(run(dist.resolve("bin/raftlog"), "server", "start").out()).contains(allowed);
     }
 
-    @Test
-    void aNodeRetriesAllocationsLongerWhereNativeCodeBlocksTheCollector() throws Exception {
-        assertThat(run(dist.resolve("bin/raftlog"), "server", "start").out()).contains("GCLockerRetryAllocationCount");
+    @ParameterizedTest
+    @CsvSource({"17, true, false", "21, true, false", "25, false, false", "26, false, true"})
+    void nodesAndConsolesGetTheSameOptionsAsInALocalCluster(int version, boolean gcLocker, boolean finalFields)
+            throws Exception {
+        javaVersion(version + ".0.1");
 
-        javaVersion("25.0.1");
-
-        assertThat(run(dist.resolve("bin/raftlog"), "server", "start").out()).doesNotContain("GCLocker");
+        for (String noun : List.of("server", "console")) {
+            String options = run(dist.resolve("bin/raftlog"), noun).out();
+            assertThat(options.lines()).containsSequence(JvmOptions.ofServer(version));
+            assertThat(options.contains("GCLocker")).isEqualTo(gcLocker);
+            assertThat(options.contains("final-field-mutation")).isEqualTo(finalFields);
+        }
     }
 
     @Test

@@ -85,6 +85,7 @@ public final class LocalConsole {
     private void spawn(int port) {
         List<String> command = new ArrayList<>(NodeProcess.detached());
         command.add(NodeProcess.JAVA);
+        command.addAll(JvmOptions.SERVER);
         command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx384m"));
         command.addAll(List.of("-cp", NodeClassPath.withVerify(), NodeClassPath.MAIN_CLASS));
         command.addAll(List.of("console", "--data", root.toString(), "--listen", LocalCluster.HOST + ":" + port));

@@ -5,15 +5,12 @@ import io.raftlog.common.OwnerOnly;
 import io.raftlog.protocol.ErrorCode;
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Collectors;
@@ -29,15 +26,6 @@ final class NodeProcess {
 
     /** The CDS archive that the launcher script creates in a distribution. */
     private static final String CLASS_ARCHIVE = "server.jsa";
-
-    /** From this version on, Java warns about native libraries without {@code --enable-native-access}. */
-    private static final int NATIVE_ACCESS_WARNING_SINCE = 24;
-
-    /**
-     * Before this Java version, G1 cannot collect garbage while a compression codec runs native code. By default an
-     * allocation then fails after two retries, even if the heap is full of garbage (JDK-8192647).
-     */
-    private static final int REGION_PINNING_SINCE = 22;
 
     private NodeProcess() {}
 
@@ -79,7 +67,7 @@ final class NodeProcess {
             OwnerOnly.createDirectory(directory.node(node.id()));
             OwnerOnly.createDirectory(directory.logs(node.id()));
             Path file = directory.node(node.id()).resolve("jvm.options");
-            String options = resource(JVM_OPTIONS);
+            String options = String.join("\n", JvmOptions.SERVER) + "\n" + JvmOptions.resource(JVM_OPTIONS);
             OwnerOnly.write(file, hasKeys ? withFastCiphers(options, directory.node(node.id())) : options);
             Optional<Path> extraOptions = node.program()
                     .map(program -> Path.of(program, "conf", JVM_OPTIONS))
@@ -99,17 +87,11 @@ final class NodeProcess {
      */
     private static String withFastCiphers(String options, Path folder) throws IOException {
         Path directives = folder.resolve(COMPILER_DIRECTIVES);
-        OwnerOnly.write(directives, resource(COMPILER_DIRECTIVES));
+        OwnerOnly.write(directives, JvmOptions.resource(COMPILER_DIRECTIVES));
         String quoted = directives.toString().replace("\\", "\\\\").replace("\"", "\\\"");
         return options.replace(
                 "-XX:TieredStopAtLevel=1\n",
                 "-XX:+UnlockDiagnosticVMOptions\n\"-XX:CompilerDirectivesFile=" + quoted + "\"\n");
-    }
-
-    private static String resource(String name) throws IOException {
-        try (InputStream in = Objects.requireNonNull(NodeProcess.class.getResourceAsStream(name), name)) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
     }
 
     /** The words that start a program in a session of its own, so that a Ctrl-C in this terminal does not reach it. */
@@ -124,13 +106,7 @@ final class NodeProcess {
         List<String> command = new ArrayList<>(detached());
         command.addAll(node.location().launcher());
         command.add(JAVA);
-        if (Runtime.version().feature() < REGION_PINNING_SINCE) {
-            command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:GCLockerRetryAllocationCount=100"));
-        }
         command.add("@" + folder.resolve("jvm.options"));
-        if (Runtime.version().feature() >= NATIVE_ACCESS_WARNING_SINCE) {
-            command.add("--enable-native-access=ALL-UNNAMED");
-        }
         command.add("-Draftlog.log.dir=" + directory.logs(node.id()));
         if (Files.exists(directory.hostsFile())) {
             command.addAll(List.of("-Djdk.net.hosts.file=" + directory.hostsFile(), "-Dsun.net.inetaddr.ttl=0"));
