@@ -11,6 +11,7 @@ import io.raftlog.broker.halt.HaltNote;
 import io.raftlog.broker.halt.HaltNotes;
 import io.raftlog.broker.halt.NotedHalt;
 import io.raftlog.broker.listener.http.HttpListener;
+import io.raftlog.broker.listener.kafka.ReplacedClasses;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.LogMaintenance;
@@ -113,6 +114,7 @@ public final class Node implements AutoCloseable {
 
     private static Node start(NodeConfig config, Function<HaltNotes, FailStop> failStop) throws NodeStartException {
         LOG.info("starting node {} of cluster {}; set: {}", config.nodeId(), config.clusterId(), config.set());
+        ReplacedClasses.require();
         Resources resources = new Resources();
         try {
             Node node = wire(config, failStop, resources);

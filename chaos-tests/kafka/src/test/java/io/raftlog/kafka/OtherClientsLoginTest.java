@@ -5,12 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import io.raftlog.broker.Node;
-import io.raftlog.broker.config.NodeConfig;
-import io.raftlog.client.ClientConfig;
-import io.raftlog.client.Credentials;
 import io.raftlog.client.RaftlogClient;
-import io.raftlog.client.Tls;
 import io.raftlog.common.JavaProgram;
 import io.raftlog.model.Acl;
 import io.raftlog.tier.LongRunning;
@@ -18,7 +13,7 @@ import io.raftlog.tier.TestPorts;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tools.cli.Main;
-import java.io.IOException;
+import io.raftlog.tools.cluster.LocalCluster;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -95,50 +90,25 @@ class OtherClientsLoginTest {
     static Path folder;
 
     private static HttpsServer issuer;
-    private static Node node;
+    private static LocalCluster cluster;
     private static String server;
 
     private record Result(int exitCode, String output) {}
 
     @BeforeAll
     static void startNode() throws Exception {
-        ClusterAuthority authority = ClusterAuthority.create(Instant.now());
+        cluster = LocalCluster.create(
+                folder.resolve("cluster"),
+                LocalCluster.Layout.DEFAULT.withNodes(1).withSecure(true).withFirstPort(TestPorts.nextCluster()));
+        ClusterAuthority authority = cluster.keys().orElseThrow().authority();
         Files.writeString(folder.resolve("cluster.pem"), authority.toPem());
         Files.writeString(folder.resolve("ca.pem"), authority.certificatesPem());
         CertifiedKey shop = authority.issueUser("shop", Duration.ofHours(1), Instant.now());
         Files.writeString(folder.resolve("shop.pem"), shop.keyPem() + shop.chainPem());
         startIssuer(authority.issueServer(List.of("127.0.0.1"), Instant.now()));
-        node = Node.start(NodeConfig.of(settings()), (reason, cause) -> {
-            throw new AssertionError(reason, cause);
-        });
-        node.ready().get(KafkaClients.DEADLINE.toSeconds(), TimeUnit.SECONDS);
-        server = node.kafkaAddress().orElseThrow().toString();
-        CertifiedKey admin = authority.issueAdmin(Instant.now());
-        try (RaftlogClient client =
-                RaftlogClient.connect(ClientConfig.of(node.address().toString())
-                        .withTls(Tls.trusting(authority.certificates()))
-                        .withCredentials(Credentials.certificate(admin.key(), admin.chain())))) {
-            Acl orders =
-                    Acl.allow("shop", Acl.Operation.ALL, Acl.ResourceType.TOPIC, "orders", Acl.PatternType.LITERAL);
-            client.admin()
-                    .security()
-                    .createUser("shop", PASSWORD, List.of(orders))
-                    .get();
-        }
-    }
-
-    private static Map<String, String> settings() throws IOException {
-        Map<String, String> settings = new HashMap<>(Map.of(
-                "cluster.id", "logins",
-                "node.id", "1",
-                "data.dir", folder.resolve("data").toString(),
-                "listen", "127.0.0.1:0",
-                "kafka.listen", "127.0.0.1:0",
-                "security.file", folder.resolve("cluster.pem").toString(),
-                "auto.create.topics.enable", "true",
-                "default.partitions", "1",
-                "default.replication.factor", "1"));
-        settings.putAll(Map.of(
+        cluster.configure(Map.of(
+                "default.partitions",
+                "1",
                 "oidc.issuer",
                 ISSUER,
                 "oidc.audience",
@@ -147,8 +117,16 @@ class OtherClientsLoginTest {
                 "https://127.0.0.1:" + issuer.getAddress().getPort() + "/",
                 "oidc.ca",
                 folder.resolve("ca.pem").toString()));
-        settings.put("cluster.nodes", "1@127.0.0.1:" + TestPorts.next());
-        return settings;
+        cluster.start();
+        server = cluster.kafkaServers();
+        try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
+            Acl orders =
+                    Acl.allow("shop", Acl.Operation.ALL, Acl.ResourceType.TOPIC, "orders", Acl.PatternType.LITERAL);
+            client.admin()
+                    .security()
+                    .createUser("shop", PASSWORD, List.of(orders))
+                    .get();
+        }
     }
 
     /** Publishes a signing key over HTTPS, and writes a token for the user shop. */
@@ -186,7 +164,7 @@ class OtherClientsLoginTest {
 
     @AfterAll
     static void stopNode() {
-        node.close();
+        cluster.destroy();
         issuer.stop(0);
     }
 
@@ -318,7 +296,7 @@ class OtherClientsLoginTest {
 
     /** Runs a command as the admin, and returns its standard output. */
     private static String raftlog(String... arguments) throws Exception {
-        Stream<String> admin = Stream.of("-b", node.address().toString(), "--security-file", "cluster.pem");
+        Stream<String> admin = Stream.of("-b", cluster.bootstrapServers(), "--security-file", "cluster.pem");
         Path errors = folder.resolve("errors");
         Process process = JavaProgram.of(
                         Main.class, Stream.concat(admin, Stream.of(arguments)).toArray(String[]::new))

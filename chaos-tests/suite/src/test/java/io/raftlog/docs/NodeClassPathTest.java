@@ -7,8 +7,10 @@ import io.raftlog.checker.Checker;
 import io.raftlog.demo.Demo;
 import io.raftlog.fault.Testbed;
 import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cli.Main;
 import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.tools.cluster.NodeClassPath;
 import io.raftlog.verify.Verification;
 import java.io.File;
 import java.io.IOException;
@@ -58,6 +60,18 @@ class NodeClassPathTest {
         } finally {
             cluster.destroy();
         }
+    }
+
+    @Test
+    void aNodeDoesNotStartWithKafkasOriginalClasses() throws Exception {
+        Path lib = Path.of(NodeClassPath.ofThisBuild()).resolveSibling("");
+        String printed = new Shell(folder)
+                .run("lib='" + lib + "'; " + System.getProperty("java.home") + "/bin/java"
+                        + " -cp \"$(ls \"$lib\"/kafka-clients-*.jar):$lib/*\" " + Main.class.getName()
+                        + " server start --set cluster.id=c --set node.id=1 --set data.dir=data --set listen=127.0.0.1:0"
+                        + " --set cluster.nodes=1@127.0.0.1:" + TestPorts.next() + " || echo exit $?");
+
+        assertThat(printed).contains("before raftlog's replacement", "exit 78");
     }
 
     /** The class path that the JVM reports when the launcher runs this command. */

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe, but an unchanging collection may be read by many threads.
  */
 @SuppressWarnings("UndefinedEquals") // Kafka's messages compare these collections as lists.
+@RaftlogReplacement
 public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection.Element>
         extends AbstractCollection<E> {
     /** The value of an element's {@code prev} and {@code next} while it is in no collection. */

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * An {@link ImplicitLinkedHashCollection} whose keys may repeat. Like its superclass, it replaces a Kafka class that
  * takes cubic time if keys collide.
  */
+@RaftlogReplacement
 public class ImplicitLinkedHashMultiCollection<E extends ImplicitLinkedHashCollection.Element>
         extends ImplicitLinkedHashCollection<E> {
     public ImplicitLinkedHashMultiCollection() {}

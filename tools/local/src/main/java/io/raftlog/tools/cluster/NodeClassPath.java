@@ -1,5 +1,6 @@
 package io.raftlog.tools.cluster;
 
+import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.protocol.ErrorCode;
 import java.io.File;
 import java.io.IOException;
@@ -25,14 +26,19 @@ public final class NodeClassPath {
 
     /** The class path for a node of this build. Outside a distribution, as in an IDE, it is this JVM's class path. */
     public static String ofThisBuild() {
-        Path location = codeLocation();
+        Path location = codeLocation(NodeClassPath.class);
         if (!Files.isRegularFile(location)) {
-            return System.getProperty("java.class.path");
+            return ofThisJvm();
         }
         // Tests that Maven runs after packaging use the distribution, because its CDS archive makes nodes start faster.
         String packaged = System.getProperty("raftlog.test.distribution", "");
         Path lib = packaged.isEmpty() ? location.resolveSibling("") : Path.of(packaged, "lib");
-        return mainJar(lib).orElseGet(() -> System.getProperty("java.class.path"));
+        return mainJar(lib).orElseGet(NodeClassPath::ofThisJvm);
+    }
+
+    /** The node's own classes come first, because they replace two of Kafka's. */
+    private static String ofThisJvm() {
+        return codeLocation(NodeConfig.class) + File.pathSeparator + System.getProperty("java.class.path");
     }
 
     /** Like {@link #ofThisBuild}, with the jars in {@code lib/verify}. The console's Faults page needs them. */
@@ -68,13 +74,10 @@ public final class NodeClassPath {
         }
     }
 
-    private static Path codeLocation() {
+    private static Path codeLocation(Class<?> type) {
         try {
-            return Path.of(NodeClassPath.class
-                    .getProtectionDomain()
-                    .getCodeSource()
-                    .getLocation()
-                    .toURI());
+            return Path.of(
+                    type.getProtectionDomain().getCodeSource().getLocation().toURI());
         } catch (URISyntaxException e) {
             throw new IllegalStateException("cannot locate the classes of a node", e);
         }
