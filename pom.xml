@@ -155,6 +155,14 @@
         <version>${project.version}</version>
       </dependency>
       <dependency>
+        <!-- TestCluster, which runs nodes in the JVM of a test. -->
+        <groupId>io.raftlog</groupId>
+        <artifactId>raftlog-partition-manager</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
         <groupId>io.raftlog</groupId>
         <artifactId>raftlog-checker</artifactId>
         <version>${project.version}</version>

@@ -62,8 +62,8 @@ import org.awaitility.core.ConditionFactory;
  *
  * <p>Thread-safe, except that one thread starts and stops the nodes.
  */
-final class TestCluster implements AutoCloseable {
-    static final Duration TIMEOUT = Duration.ofSeconds(60);
+public final class TestCluster implements AutoCloseable {
+    public static final Duration TIMEOUT = Duration.ofSeconds(60);
     static final UUID METADATA_GROUP = HostedMetadataGroup.groupIdOf("test");
 
     /** Settings with long timeouts, so that a loaded machine causes no elections in tests that need stable leaders. */
@@ -91,13 +91,13 @@ final class TestCluster implements AutoCloseable {
     private record Running(Node node, TestClient client) {}
 
     /** Nodes with ids above {@code founders} join the cluster when they are started. */
-    TestCluster(Path folder, int founders) {
+    public TestCluster(Path folder, int founders) {
         this.folder = folder;
         this.founders = founders;
     }
 
     /** Overrides settings of all nodes. */
-    TestCluster with(Map<String, String> settings) {
+    public TestCluster with(Map<String, String> settings) {
         overrides.putAll(settings);
         return this;
     }
@@ -109,7 +109,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Opens a Kafka listener on each node. Its port stays the same across restarts. */
-    TestCluster withKafka() {
+    public TestCluster withKafka() {
         kafka = true;
         return with(Map.of("group.initial.rebalance.delay.ms", "0"));
     }
@@ -138,12 +138,12 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Polls a condition, starting immediately. */
-    static ConditionFactory eventually() {
+    public static ConditionFactory eventually() {
         return await().atMost(TIMEOUT).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20));
     }
 
     /** Starts the founders that are not running, and waits until all nodes are ready. */
-    TestCluster start() throws Exception {
+    public TestCluster start() throws Exception {
         return start(founders);
     }
 
@@ -166,12 +166,12 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Starts one node without waiting for it. */
-    Node launch(int nodeId) throws NodeStartException {
+    public Node launch(int nodeId) throws NodeStartException {
         return launch(nodeId, Map.of());
     }
 
     /** @param own settings that apply only to this run of the node */
-    Node launch(int nodeId, Map<String, String> own) throws NodeStartException {
+    public Node launch(int nodeId, Map<String, String> own) throws NodeStartException {
         Map<String, String> settings = settings(nodeId);
         settings.putAll(own);
         Node node = Node.start(NodeConfig.of(settings), FAIL);
@@ -191,7 +191,7 @@ final class TestCluster implements AutoCloseable {
         });
     }
 
-    void stop(int nodeId) {
+    public void stop(int nodeId) {
         Running stopping = running(nodeId);
         stopping.node().close();
         running.remove(nodeId);
@@ -297,7 +297,7 @@ final class TestCluster implements AutoCloseable {
         });
     }
 
-    Node node(int nodeId) {
+    public Node node(int nodeId) {
         return running(nodeId).node();
     }
 
@@ -325,7 +325,7 @@ final class TestCluster implements AutoCloseable {
         return NodeConfig.of(settings(nodeId));
     }
 
-    Map<String, String> settings(int nodeId) {
+    public Map<String, String> settings(int nodeId) {
         Map<String, String> settings = new HashMap<>();
         settings.put("cluster.id", "test");
         settings.put("node.id", String.valueOf(nodeId));
@@ -357,7 +357,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Returns a free port, which stays the same for this listener of the node. */
-    int port(String listener, int nodeId) {
+    public int port(String listener, int nodeId) {
         return ports.computeIfAbsent(listener + nodeId, key -> TestPorts.next());
     }
 

@@ -1,27 +1,22 @@
 package io.raftlog.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.raftlog.broker.Node;
-import io.raftlog.broker.config.NodeConfig;
-import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.TestCluster;
 import io.raftlog.tier.LongRunning;
-import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.admin.report.VerifyResult;
 import io.raftlog.verify.kafka.KafkaLibrary;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the workloads of Kafka's client against a node in this JVM, so that mutants can be applied to the node. */
 @LongRunning("the detector of two mutants; in CI, ScenarioTest runs the same workloads on three nodes")
 class KafkaWorkloadsTest {
-    private static final String RAFT = "127.0.0.1:" + TestPorts.next();
-    private static final String KAFKA = "127.0.0.1:" + TestPorts.next();
 
     /** Each workload must complete a round before the restart. On a busy machine that takes more than 10 s. */
     private static final Duration WORK = Duration.ofSeconds(30);
@@ -33,18 +28,23 @@ class KafkaWorkloadsTest {
 
     @Test
     void nothingIsSkippedOrReorderedAndNoWorkloadIsIdle() throws Exception {
-        var clients = new KafkaLibrary(KAFKA, "consumer");
+        var cluster = new TestCluster(folder, 1)
+                .withKafka()
+                .with(Map.of(
+                        "default.replication.factor", "1",
+                        "retention.check.interval.ms", "1000",
+                        "compaction.check.interval.ms", "1000"));
+        var clients = new KafkaLibrary("127.0.0.1:" + cluster.port("kafka", 1), "consumer");
         WorkloadPlan workload = WorkloadPlan.of("verify", 1).withReplicationFactor(1);
         var plan = new VerifyPlan(workload, WORK, WORK, Optional.empty(), Map.of(), folder.resolve("report"), "");
-        Node[] node = {start()};
-        try {
-            node[0].ready().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        try (cluster) {
+            cluster.start();
 
             VerifyResult result = Verification.run(clients, TIMEOUT, plan, step -> {
                 // Restart the node, as a run with a testbed does, so that the last operations see a new leader epoch.
                 if (step.equals("reading all topics")) {
-                    node[0].close();
-                    node[0] = start();
+                    cluster.stop(1);
+                    assertThatCode(() -> cluster.launch(1)).doesNotThrowAnyException();
                 }
             });
 
@@ -58,25 +58,6 @@ class KafkaWorkloadsTest {
                     .containsOnlyKeys(
                             "compacted", "expiring", "first transaction protocol", "pipelined", "recreated", "trimmed");
             assertThat(result.workloads().get("trimmed")).doesNotContainEntry("resumed under a new leader", 0L);
-        } finally {
-            node[0].close();
-        }
-    }
-
-    private Node start() {
-        try {
-            return Node.start(NodeConfig.of(Map.of(
-                    "cluster.id", "test",
-                    "node.id", "1",
-                    "data.dir", folder.resolve("node").toString(),
-                    "listen", "127.0.0.1:0",
-                    "kafka.listen", KAFKA,
-                    "cluster.nodes", "1@" + RAFT,
-                    "default.replication.factor", "1",
-                    "retention.check.interval.ms", "1000",
-                    "compaction.check.interval.ms", "1000")));
-        } catch (NodeStartException e) {
-            throw new AssertionError(e);
         }
     }
 }

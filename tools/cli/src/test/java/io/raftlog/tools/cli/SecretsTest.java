@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.raftlog.broker.TestCluster;
 import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.common.JavaProgram;
@@ -152,7 +153,7 @@ class SecretsTest {
         Process node = process("server", "start", "--config", config.toString(), "-vv")
                 .redirectOutput(printed.toFile())
                 .start();
-        SecuredNodes.eventually()
+        TestCluster.eventually()
                 .until(() -> !node.isAlive() || Files.readString(printed).contains("ready in"));
         assertThat(node.isAlive()).as(Files.readString(printed)).isTrue();
         return node;
@@ -286,7 +287,7 @@ class SecretsTest {
         Process process = process((arguments + " -vv").split(" "))
                 .redirectOutput(printed.toFile())
                 .start();
-        if (!process.waitFor(SecuredNodes.TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+        if (!process.waitFor(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
             process.destroyForcibly().waitFor();
         }
         String text = Files.readString(printed, ISO_8859_1);

@@ -5,12 +5,12 @@ import static io.raftlog.tools.console.TestConsole.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.TestCluster;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.UserListing;
 import io.raftlog.model.Acl;
 import io.raftlog.tier.Slow;
-import io.raftlog.tools.cli.local.SecuredNodes;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Route;
@@ -232,7 +232,7 @@ class ConsoleTest {
 
     @Test
     void theOverviewShowsHealthAndTopics() {
-        SecuredNodes.eventually()
+        TestCluster.eventually()
                 .untilAsserted(() -> assertThat(text(console.page("/"))).contains("Healthy · 1/1 nodes", "orders"));
     }
 

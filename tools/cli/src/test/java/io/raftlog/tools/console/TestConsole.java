@@ -4,13 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.Node;
-import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.TestCluster;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.tools.cli.ShellWords;
-import io.raftlog.tools.cli.local.SecuredNodes;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.WebServer;
 import java.io.IOException;
@@ -23,14 +22,12 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
@@ -49,6 +46,7 @@ public final class TestConsole implements AutoCloseable {
     public final Queue<String> adminCalls = new ConcurrentLinkedQueue<>();
 
     public final RaftlogClient client;
+    private final TestCluster cluster;
     private final Node node;
     private final List<WebServer> servers = new ArrayList<>();
 
@@ -57,19 +55,12 @@ public final class TestConsole implements AutoCloseable {
     }
 
     public TestConsole(Path folder, Map<String, String> overrides) throws Exception {
-        var settings = new HashMap<>(Map.of(
-                "cluster.id", "test",
-                "node.id", "1",
-                "data.dir", folder.resolve("data").toString(),
-                "cluster.nodes", "1@" + new SecuredNodes(folder).address("raft", 1),
-                "listen", "127.0.0.1:0",
-                "kafka.listen", "127.0.0.1:0",
-                "default.replication.factor", "1"));
-        settings.putAll(overrides);
-        node = Node.start(NodeConfig.of(settings), (reason, cause) -> {
-            throw new AssertionError(reason, cause);
-        });
-        node.ready().get(SecuredNodes.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        cluster = new TestCluster(folder, 1)
+                .withKafka()
+                .with(Map.of("default.replication.factor", "1"))
+                .with(overrides)
+                .start();
+        node = cluster.node(1);
         ClientConfig config = ClientConfig.of(List.of(node.address()));
         client = RaftlogClient.connect(config);
         for (Access access : Access.values()) {
@@ -145,7 +136,7 @@ public final class TestConsole implements AutoCloseable {
 
     public static HttpResponse<String> send(HttpRequest.Builder request) throws IOException, InterruptedException {
         HttpResponse<String> response =
-                HTTP.send(request.timeout(SecuredNodes.TIMEOUT).build(), HttpResponse.BodyHandlers.ofString());
+                HTTP.send(request.timeout(TestCluster.TIMEOUT).build(), HttpResponse.BodyHandlers.ofString());
         for (var command = COMMAND.matcher(response.body()); command.find(); ) {
             ShellWords.assertParses(unescape(command.group(1)));
         }
@@ -169,6 +160,6 @@ public final class TestConsole implements AutoCloseable {
     public void close() {
         servers.forEach(WebServer::close);
         client.close();
-        node.close();
+        cluster.close();
     }
 }

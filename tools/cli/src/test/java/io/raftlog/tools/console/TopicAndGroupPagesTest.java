@@ -3,6 +3,7 @@ package io.raftlog.tools.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.broker.TestCluster;
 import io.raftlog.client.HandlerOptions;
 import io.raftlog.client.Producer;
 import io.raftlog.client.ProducerRecord;
@@ -18,7 +19,6 @@ import io.raftlog.common.Futures;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.Slow;
-import io.raftlog.tools.cli.local.SecuredNodes;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Links;
 import java.net.URI;
@@ -406,6 +406,6 @@ class TopicAndGroupPagesTest {
     }
 
     private static ConditionFactory eventually() {
-        return await().atMost(SecuredNodes.TIMEOUT);
+        return await().atMost(TestCluster.TIMEOUT);
     }
 }

@@ -1,6 +1,6 @@
 package io.raftlog.tools.cli.local;
 
-import static io.raftlog.tools.cli.local.SecuredNodes.eventually;
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -11,6 +11,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
+import io.raftlog.broker.TestCluster;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.Consumer;
 import io.raftlog.client.Credentials;
@@ -248,7 +249,7 @@ class SecuredClientPortsTest {
         private void accept() {
             while (!server.isClosed()) {
                 try (var client = (SSLSocket) server.accept()) {
-                    client.setSoTimeout((int) SecuredNodes.TIMEOUT.toMillis());
+                    client.setSoTimeout((int) TestCluster.TIMEOUT.toMillis());
                     client.startHandshake();
                     handshakes.incrementAndGet();
                 } catch (IOException expected) {
@@ -565,7 +566,7 @@ class SecuredClientPortsTest {
         tls.init(null, trust.getTrustManagers(), null);
         HttpRequest.Builder request = HttpRequest.newBuilder(
                         URI.create(scheme + "://" + nodes.node(1).httpAddress().orElseThrow() + path))
-                .timeout(SecuredNodes.TIMEOUT);
+                .timeout(TestCluster.TIMEOUT);
         if (!user.isEmpty()) {
             byte[] pair = (user + ":" + PASSWORD).getBytes(StandardCharsets.UTF_8);
             request.header("Authorization", "Basic " + Base64.getEncoder().encodeToString(pair));

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.broker.TestCluster;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
@@ -107,8 +108,8 @@ class SecuredConsoleTest {
         String ann = cookieOf("ann");
         String bob = cookieOf("bob");
 
-        SecuredNodes.eventually().untilAsserted(() -> assertThat(page("/", ann)).contains("topic-of-ann"));
-        SecuredNodes.eventually().untilAsserted(() -> assertThat(page("/", bob)).contains("topic-of-bob"));
+        TestCluster.eventually().untilAsserted(() -> assertThat(page("/", ann)).contains("topic-of-ann"));
+        TestCluster.eventually().untilAsserted(() -> assertThat(page("/", bob)).contains("topic-of-bob"));
         assertThat(page("/", bob)).doesNotContain("topic-of-ann");
         var escalation =
                 request("/users").header("Cookie", ann).POST(form("user", "root", "role", "admin", "apply", "true"));
@@ -128,12 +129,12 @@ class SecuredConsoleTest {
     @Test
     void aDeletedUserIsLoggedOut() throws Exception {
         String cookie = cookieOf("eve");
-        SecuredNodes.eventually()
+        TestCluster.eventually()
                 .untilAsserted(() -> assertThat(page("/", cookie)).contains("topic-of-eve"));
 
         admin.admin().security().deleteUser("eve", ChangeMode.APPLY).get();
 
-        SecuredNodes.eventually()
+        TestCluster.eventually()
                 .untilAsserted(
                         () -> assertThat(page("/", cookie)).contains("Log in").doesNotContain("topic-of-eve"));
     }

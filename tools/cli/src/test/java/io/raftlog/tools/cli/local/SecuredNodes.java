@@ -1,53 +1,40 @@
 package io.raftlog.tools.cli.local;
 
-import static org.awaitility.Awaitility.await;
-
 import io.raftlog.broker.Node;
+import io.raftlog.broker.TestCluster;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.Credentials;
 import io.raftlog.client.Tls;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.model.NodeAddress;
-import io.raftlog.tier.TestPorts;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tools.console.web.WebServer;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.awaitility.core.ConditionFactory;
 
 /** Nodes in this process that enforce security, for tests with the SDK and with commands. Confined to the test's thread. */
 public final class SecuredNodes implements AutoCloseable {
-    public static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     public final ClusterAuthority authority = ClusterAuthority.create(Instant.now());
     private final Path folder;
-    private final Map<String, Integer> ports = new HashMap<>();
-    private final Map<Integer, Node> running = new TreeMap<>();
+    private final TestCluster nodes;
 
     final List<WebServer> consoles = new ArrayList<>();
 
     public SecuredNodes(Path folder) {
         this.folder = folder;
-    }
-
-    public static ConditionFactory eventually() {
-        return await().atMost(TIMEOUT).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20));
+        this.nodes = new TestCluster(folder, 1);
     }
 
     /** Writes {@code cluster.pem} to the folder, starts the nodes, and waits until they are ready. */
@@ -58,50 +45,30 @@ public final class SecuredNodes implements AutoCloseable {
                 .mapToObj(id -> id + "@" + address("raft", id))
                 .collect(Collectors.joining(","));
         for (int id = 1; id <= count; id++) {
-            Map<String, String> settings = new HashMap<>(Map.of(
-                    "cluster.id",
-                    "test",
-                    "node.id",
-                    String.valueOf(id),
-                    "data.dir",
-                    folder.resolve("node-" + id).toString(),
-                    "cluster.nodes",
-                    founders,
-                    "listen",
-                    address("default", id).toString(),
-                    "http.listen",
-                    "127.0.0.1:0",
-                    "election.timeout.ms",
-                    "700",
-                    "peer.silence.ms",
-                    "3000",
-                    "security.file",
-                    file.toString()));
+            Map<String, String> settings = nodes.settings(id);
+            settings.put("cluster.nodes", founders);
+            settings.put("listen", address("default", id).toString());
+            settings.put("security.file", file.toString());
             settings.putAll(overrides.apply(id));
             NodeConfig config = NodeConfig.of(settings);
-            Node node = Node.start(config, (reason, cause) -> {
-                throw new AssertionError(reason, cause);
-            });
-            running.put(id, node);
+            Node node = nodes.launch(id, settings);
             node.serveClusterHealth(new ClusterCheck(node, config)::check);
             Optional.ofNullable(NodeConsole.start(node, config)).ifPresent(consoles::add);
         }
-        for (Node node : running.values()) {
-            node.ready().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        }
+        nodes.start();
     }
 
     Node node(int id) {
-        return Objects.requireNonNull(running.get(id));
+        return nodes.node(id);
     }
 
     void stop(int id) {
-        Objects.requireNonNull(running.remove(id)).close();
+        nodes.stop(id);
     }
 
     /** Returns a free loopback address, which stays the same for this listener of the node. */
     public NodeAddress address(String listener, int id) {
-        return new NodeAddress("127.0.0.1", ports.computeIfAbsent(listener + id, key -> TestPorts.next()));
+        return new NodeAddress("127.0.0.1", nodes.port(listener, id));
     }
 
     /** A client of node 1's default listener that trusts the cluster's CA, and has no credentials. */
@@ -121,6 +88,6 @@ public final class SecuredNodes implements AutoCloseable {
     @Override
     public void close() {
         consoles.forEach(WebServer::close);
-        List.copyOf(running.keySet()).forEach(this::stop);
+        nodes.close();
     }
 }

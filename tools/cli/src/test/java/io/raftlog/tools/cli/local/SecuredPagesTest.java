@@ -1,6 +1,6 @@
 package io.raftlog.tools.cli.local;
 
-import static io.raftlog.tools.cli.local.SecuredNodes.eventually;
+import static io.raftlog.broker.TestCluster.eventually;
 import static io.raftlog.tools.console.TestConsole.form;
 import static io.raftlog.tools.console.TestConsole.send;
 import static io.raftlog.tools.console.TestConsole.text;

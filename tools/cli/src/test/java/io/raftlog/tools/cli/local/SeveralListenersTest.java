@@ -1,8 +1,8 @@
 package io.raftlog.tools.cli.local;
 
+import static io.raftlog.broker.TestCluster.eventually;
 import static io.raftlog.tools.cli.local.SecuredClientPortsTest.producer;
 import static io.raftlog.tools.cli.local.SecuredClientPortsTest.read;
-import static io.raftlog.tools.cli.local.SecuredNodes.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.client.ClientConfig;

@@ -1,6 +1,6 @@
 package io.raftlog.tools.console.watch;
 
-import static io.raftlog.tools.cli.local.SecuredNodes.eventually;
+import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.client.RaftlogClient;
