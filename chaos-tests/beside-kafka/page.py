@@ -37,7 +37,7 @@ matches that guarantee. *Kafka, page cache* has Kafka's default, which acknowled
 
 {losses}
 
-[Performance](design/performance.md) says what limits these figures.
+[Performance](performance.md) says what limits these figures.
 
 {tables}
 

@@ -20,7 +20,7 @@
   </modules>
 
   <properties>
-    <!-- docs/kafka.md names these versions. -->
+    <!-- docs/reference/kafka.md names these versions. -->
     <debezium.version>3.7.1.Final</debezium.version>
     <flink.version>2.2.1</flink.version>
     <flink.kafka.version>5.0.0-2.2</flink.kafka.version>

@@ -1,4 +1,4 @@
-# Three raftlog nodes with TLS, logins and permissions, on one machine. See docs/installing.md, "Compose".
+# Three raftlog nodes with TLS, logins and permissions, on one machine. See docs/how-to/installing.md, "Compose".
 name: raftlog
 
 x-node: &node

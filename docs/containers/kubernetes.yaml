@@ -1,5 +1,5 @@
 # Three raftlog nodes with TLS, logins and permissions, for Kubernetes 1.28 or later. They need the secret raftlog-keys.
-# See docs/installing.md, "Kubernetes".
+# See docs/how-to/installing.md, "Kubernetes".
 apiVersion: v1
 kind: Service
 metadata:

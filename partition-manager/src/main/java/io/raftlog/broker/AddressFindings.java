@@ -266,7 +266,7 @@ final class AddressFindings {
                     "other nodes connect to node " + port.nodeId() + " at " + at(port, fault)
                             + ", but that address is unreachable: the node listens on " + listen.get(port),
                     "set raft.listen to an address that the other nodes can reach, or leave it unset; if the machine's"
-                            + " address has changed, see docs/operations.md");
+                            + " address has changed, see docs/how-to/machines.md");
         }
         return notice(
                 port,

@@ -148,7 +148,7 @@ final class Listeners {
                         ErrorCode.CONFIG_BROKEN,
                         "cannot listen on " + listen + ": no network interface of this machine has that address",
                         "set " + key + " to an address of this machine; if its address has changed, see"
-                                + " docs/operations.md",
+                                + " docs/how-to/machines.md",
                         cause);
             }
             if (cause instanceof BindException

@@ -13,7 +13,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** The Connect worker of {@code docs/kafka.md}, with exactly-once support for sources. Only one can run at a time. */
+/**
+ * The Connect worker of {@code docs/how-to/kafka-clients.md}, with exactly-once support for sources. Only one can run
+ * at a time.
+ */
 final class ConnectWorker {
     private static final String LISTENER = "http://127.0.0.1:" + TestPorts.next();
 

@@ -36,7 +36,10 @@ class KafkaExactlyOnceTest {
     private final AtomicBoolean running = new AtomicBoolean(true);
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
-    /** Runs instances of the example in docs/kafka.md, and restarts each after a failure, as that page advises. */
+    /**
+     * Runs instances of the example in docs/how-to/kafka-clients.md, and restarts each after a failure, as that page
+     * advises.
+     */
     static final class ReceiptWriters {
         private ReceiptWriters() {}
 

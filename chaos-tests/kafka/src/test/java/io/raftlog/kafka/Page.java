@@ -11,9 +11,10 @@ import java.util.Properties;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** Extracts the code blocks of {@code docs/kafka.md}, so that tests run the documented examples unchanged. */
+/** Extracts the code blocks of the guides for Kafka users, so that tests run the documented examples unchanged. */
 final class Page {
-    private static final Path PAGE = Path.of("..", "..", "docs", "kafka.md");
+    private static final Path CLIENTS = Path.of("../../docs/how-to/kafka-clients.md");
+    private static final Path MIGRATION = Path.of("../../docs/how-to/migrate.md");
     /** The address that the clients in the page's examples connect to. */
     static final String SERVER = "127.0.0.1:9092";
 
@@ -22,7 +23,7 @@ final class Page {
     /** Returns the code blocks in the given language, in document order. */
     static List<String> blocks(String language) throws IOException {
         return Pattern.compile("(?ms)^```" + language + "\n(.*?)^```$")
-                .matcher(Files.readString(PAGE))
+                .matcher(Files.readString(CLIENTS) + Files.readString(MIGRATION))
                 .results()
                 .map((MatchResult block) -> block.group(1))
                 .toList();
@@ -32,7 +33,7 @@ final class Page {
     static String block(String language, String server) throws IOException {
         List<String> blocks = blocks(language);
         if (blocks.size() != 1) {
-            throw new AssertionError("docs/kafka.md has " + blocks.size() + " blocks in " + language);
+            throw new AssertionError("the guides have " + blocks.size() + " blocks in " + language);
         }
         return blocks.get(0).replace(SERVER, server);
     }
@@ -48,6 +49,6 @@ final class Page {
                 return found;
             }
         }
-        throw new AssertionError("docs/kafka.md has no settings with " + key);
+        throw new AssertionError("the guides have no settings with " + key);
     }
 }

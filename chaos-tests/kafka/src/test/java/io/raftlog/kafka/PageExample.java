@@ -18,7 +18,10 @@ import org.apache.kafka.streams.kstream.Consumed;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Produced;
 
-/** The Java examples of {@code docs/kafka.md}. The code between the two markers must match that page exactly. */
+/**
+ * The Java examples of {@code docs/how-to/kafka-clients.md}. The code between the two markers must match that page
+ * exactly.
+ */
 final class PageExample {
     private PageExample() {}
 

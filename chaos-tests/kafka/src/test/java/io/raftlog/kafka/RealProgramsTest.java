@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Programs written for Kafka keep their delivery guarantees while nodes are killed. {@code docs/kafka.md} lists the
- * programs.
+ * Programs written for Kafka keep their delivery guarantees while nodes are killed. {@code docs/reference/kafka.md}
+ * lists the programs.
  */
 @LongRunning("hundreds of megabytes of programs, and about a minute for each")
 @RaftlogCluster(nodes = 4)

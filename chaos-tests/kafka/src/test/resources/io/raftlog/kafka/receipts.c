@@ -1,5 +1,5 @@
 /*
- * Writes one receipt for each payment, as the Java example of docs/kafka.md, and exits after the given number of payments.
+ * Writes one receipt for each payment, as the Java example of docs/how-to/kafka-clients.md, and exits after the given number of payments.
  * Some transactions are aborted, and retried.
  */
 #include <librdkafka/rdkafka.h>

@@ -36,7 +36,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks the dependency rules of docs/architecture.md. */
+/** Checks the dependency rules of docs/design/architecture.md. */
 class ArchitectureRules {
     /** One line of the module diagram: {@code raft-log ─► protocol}. */
     private static final Pattern ARROW = Pattern.compile("^ +([a-z-]+) +─► +([a-z, -]+)$", Pattern.MULTILINE);
@@ -345,7 +345,7 @@ class ArchitectureRules {
 
     private static Map<String, Set<String>> drawn() throws IOException {
         var arrows = new TreeMap<String, Set<String>>();
-        Matcher line = ARROW.matcher(Files.readString(Path.of("..", "..", "docs", "architecture.md")));
+        Matcher line = ARROW.matcher(Files.readString(Path.of("../../docs/design/architecture.md")));
         while (line.find()) {
             arrows.put(line.group(1), new TreeSet<>(Set.of(line.group(2).trim().split(" *, *"))));
         }

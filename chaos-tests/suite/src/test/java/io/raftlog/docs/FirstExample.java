@@ -6,7 +6,10 @@ import io.raftlog.client.admin.NewTopic;
 import java.time.Duration;
 import java.util.List;
 
-/** The first example of docs/sdk.md. The imports and the code between the markers must match that page exactly. */
+/**
+ * The SDK example of docs/tutorial/first-application.md. The imports and the code between the markers must match that
+ * page exactly.
+ */
 final class FirstExample {
     private FirstExample() {}
 

@@ -70,14 +70,16 @@ class JavaExamplesTest {
     @Test
     void everyExampleMatchesItsSource() throws IOException {
         String first = SOURCES + "FirstExample.java";
-        List<String> guide = new ArrayList<>();
-        guide.add(imports(first) + "\n\n" + regions(first).get(0));
-        guide.addAll(regions(SOURCES + "SdkExamples.java"));
+        List<String> tutorial = new ArrayList<>(regions(SOURCES + "KafkaClientExample.java"));
+        tutorial.add(imports(first) + "\n\n" + regions(first).get(0));
+        List<String> guide = new ArrayList<>(regions(SOURCES + "SdkExamples.java"));
         guide.addAll(regions("client-sdk/junit/src/test/java/io/raftlog/junit/OrdersTest.java"));
 
-        assertThat(ReadmeBlocks.in("docs/sdk.md", "java")).isEqualTo(guide);
-        assertThat(ReadmeBlocks.in("docs/tour.md", "java")).isEqualTo(regions(SOURCES + "KafkaClientExample.java"));
-        assertThat(ReadmeBlocks.in("docs/installing.md", "java"))
+        assertThat(ReadmeBlocks.in("docs/how-to/sdk.md", "java")).isEqualTo(guide);
+        assertThat(ReadmeBlocks.in("docs/tutorial/first-application.md", "java"))
+                .isEqualTo(tutorial);
+        assertThat(ReadmeBlocks.in("docs/tutorial/tour.md", "java")).isEmpty();
+        assertThat(ReadmeBlocks.in("docs/how-to/installing.md", "java"))
                 .isEqualTo(regions(".ci/outside/src/test/java/example/KitchenTest.java"));
     }
 
@@ -113,7 +115,7 @@ class JavaExamplesTest {
         try (Subscription shipping = SdkExamples.shipOrders(client, parcels)) {
             String why = SdkExamples.whyItFailed(read("orders.dead", 1).get(0));
 
-            assertThat(ReadmeBlocks.in("docs/sdk.md", "text")).containsExactly(why + "\n");
+            assertThat(ReadmeBlocks.in("docs/how-to/sdk.md", "text")).containsExactly(why + "\n");
             await().atMost(DEADLINE).untilAsserted(() -> assertThat(parcels).containsExactly("2 for ann", "1 for ann"));
             assertThat(shipping.whenStopped()).isNotDone();
         }

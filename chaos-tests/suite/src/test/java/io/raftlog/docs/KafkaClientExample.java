@@ -9,7 +9,10 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** The example for Kafka's Java client in docs/tour.md. The code between the markers must match that page exactly. */
+/**
+ * The example for Kafka's Java client in docs/tutorial/first-application.md. The code between the markers must match
+ * that page exactly.
+ */
 final class KafkaClientExample {
     private KafkaClientExample() {}
 

@@ -14,11 +14,12 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the commands of the section "A majority is lost" in {@code docs/operations.md} on simulated machines.
+ * Runs the commands of {@code docs/how-to/lost-majority.md} on simulated machines.
  * {@link OperationsClients} keep running on a separate machine, and must continue after the recovery.
  */
 @LongRunning("three nodes on network hosts, of which two are lost")
 class LostMajorityProcedureTest {
+    static final String PAGE = "docs/how-to/lost-majority.md";
 
     private static final Pattern SETUP = Pattern.compile("(?ms)^```sh\n# on [^\n]*\n(.*?)^```$");
 
@@ -33,12 +34,13 @@ class LostMajorityProcedureTest {
     @Test
     void theDocumentedCommandsLeadBackToThreeReplicas() throws Exception {
         assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
-        String page = Repository.read("docs/operations.md");
+        String page = Repository.read("docs/how-to/setup.md") + Repository.read(PAGE);
         List<String> setup =
                 SETUP.matcher(page).results().map(block -> block.group(1)).toList();
         String installAndStart = setup.get(0) + setup.get(1);
         List<MatchResult> steps = STEP.matcher(page).results().toList();
         assertThat(steps).hasSize(4);
+        assertThat(Repository.read(PAGE)).as("steps that no test runs").doesNotContain("```sh", "<!--");
 
         try (NetworkHosts hosts = NetworkHosts.on(folder, 4)) {
             List.of("rl1", "rl2", "rl3").forEach(machine -> hosts.run(machine, installAndStart));

@@ -61,7 +61,7 @@ final class NetworkHosts implements AutoCloseable {
             """;
 
     /**
-     * A fake {@code systemctl} that supports only the commands used in docs/operations.md. It does not restart a node,
+     * A fake {@code systemctl} that supports only the commands used in docs/how-to. It does not restart a node,
      * but writes its exit status to {@code /var/raftlog.status}, and its output to {@code /var/journal}.
      */
     private static final String SYSTEMCTL = """

@@ -39,7 +39,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The application that runs during all procedures of docs/operations.md: Kafka's client and the SDK each run one
+ * The application that runs during all procedures of docs/how-to: Kafka's client and the SDK each run one
  * producer and one group consumer. Both producers write consecutive numbers to all partitions of one topic, and both
  * consumers read everything.
  *

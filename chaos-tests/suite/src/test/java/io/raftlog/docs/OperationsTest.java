@@ -14,13 +14,21 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the commands of {@code docs/operations.md} on simulated machines, while {@link OperationsClients} write and read
+ * Runs the commands of {@code docs/how-to} on simulated machines, while {@link OperationsClients} write and read
  * on a separate machine.
  */
 @LongRunning("four nodes on network hosts, which are replaced, removed and upgraded")
 class OperationsTest {
+    /** Each page continues with the cluster that the previous one has left. */
+    static final List<String> PAGES = List.of(
+            "docs/how-to/setup.md",
+            "docs/how-to/machines.md",
+            "docs/how-to/backup.md",
+            "docs/how-to/upgrade.md",
+            "docs/how-to/troubleshooting.md");
+
     /**
-     * Matches a step in docs/operations.md: either a code block with the machines to run it on, or an HTML comment that
+     * Matches a step in docs/how-to: either a code block with the machines to run it on, or an HTML comment that
      * describes an event, such as the replacement of a machine.
      */
     private static final Pattern STEP =
@@ -37,7 +45,7 @@ class OperationsTest {
     @Test
     void theDocumentedCommandsWork() throws Exception {
         assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
-        String page = Repository.read("docs/operations.md");
+        String page = Repository.readAll(PAGES);
         List<MatchResult> steps = STEP.matcher(page).results().toList();
         assertThat(steps).as("blocks and comments").hasSize(page.split("(?m)^```sh$|^<!--", -1).length - 1);
         try (NetworkHosts hosts = NetworkHosts.on(folder, 5)) {

@@ -26,6 +26,7 @@ class PageRules {
     private static final Pattern CLASS_IN_PAGE = Pattern.compile("`((?:[A-Z][a-z]+)+)[`.#(]");
     private static final Pattern DECLARATION =
             Pattern.compile("\\b(?:class|record|interface|enum|message|rpc) ([A-Z]\\w+)");
+    private static final Pattern STEP = Pattern.compile("(?m)^```sh$|^<!--|^ *# on rl");
     private static final Pattern PAGE_IN_CODE = Pattern.compile("\\bdocs/[\\w/-]+\\.md");
 
     /** Pages whose class names are not checked: the generated ones, and the page that names Kafka's classes. */
@@ -69,14 +70,13 @@ class PageRules {
         assertThat(Repository.read("README.md").lines().count()).isLessThanOrEqualTo(150);
     }
 
-    /** The index of a folder is its README. It links the folder's pages, and the indexes of the folders in it. */
+    /** The index links every page directly, and the project's README links the index. */
     @Test
     void everyPageIsInAnIndex() throws IOException {
         Path docs = Repository.ROOT.resolve("docs");
         List<Path> missing = new ArrayList<>();
         for (Path page : Repository.files(docs + "/", ".md")) {
-            Path index = page.resolveSibling(page.endsWith("README.md") ? "../README.md" : "README.md")
-                    .normalize();
+            Path index = (page.equals(docs.resolve("README.md")) ? Repository.ROOT : docs).resolve("README.md");
             if (matches(LINK, index).stream()
                     .noneMatch(link -> index.resolveSibling(link.group(1)).equals(page))) {
                 missing.add(page);
@@ -87,10 +87,24 @@ class PageRules {
     }
 
     @Test
+    void everyPageWithStepsOnMachinesIsRunByATest() throws IOException {
+        List<String> tested = new ArrayList<>(OperationsTest.PAGES);
+        tested.add(LostMajorityProcedureTest.PAGE);
+        List<String> withSteps = new ArrayList<>();
+        for (Path page : Repository.files(Repository.ROOT.resolve("docs/how-to") + "/", ".md")) {
+            if (!matches(STEP, page).isEmpty()) {
+                withSteps.add(Repository.ROOT.relativize(page).toString());
+            }
+        }
+
+        assertThat(withSteps).containsExactlyInAnyOrderElementsOf(tested);
+    }
+
+    @Test
     void thePageOnKafkaNamesTheVersionsThatTheTestsRun() throws IOException {
         String poms =
                 Repository.read("chaos-tests/programs/pom.xml") + Repository.read("chaos-tests/programs/flink/pom.xml");
-        String page = Repository.read("docs/kafka.md");
+        String page = Repository.read("docs/reference/kafka.md");
 
         assertThat(Pattern.compile("<[a-z.]+\\.version>(.+)</").matcher(poms).results())
                 .isNotEmpty()

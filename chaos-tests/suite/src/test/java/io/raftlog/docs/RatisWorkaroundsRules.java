@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks that docs/ratis-workarounds.md lists every workaround, and names the version of Ratis in use. */
+/** Checks that docs/reference/ratis-workarounds.md lists every workaround, and names the version of Ratis in use. */
 class RatisWorkaroundsRules {
     private static final Path PACKAGE = Repository.ROOT.resolve("raft-log/src/main/java/io/raftlog/raft/workaround");
     private static final Pattern FIRST_CELL = Pattern.compile("(?m)^\\| (`[^|]+) \\|");
@@ -57,7 +57,7 @@ class RatisWorkaroundsRules {
     }
 
     private static String page() throws IOException {
-        return Repository.read("docs/ratis-workarounds.md");
+        return Repository.read("docs/reference/ratis-workarounds.md");
     }
 
     private static List<String> classesIn(String table) {

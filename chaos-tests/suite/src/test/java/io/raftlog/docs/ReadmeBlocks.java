@@ -26,7 +26,7 @@ final class ReadmeBlocks {
     }
 
     static String verification() throws IOException {
-        return blockWith("docs/guarantees.md", "checking the history");
+        return blockWith("docs/design/guarantees.md", "checking the history");
     }
 
     /** The commands of all blocks that begin with a prompt. Together they are one shell session. */

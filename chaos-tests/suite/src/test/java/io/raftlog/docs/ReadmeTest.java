@@ -37,12 +37,12 @@ class ReadmeTest {
     void thePythonExampleIsThatOfThePageOnKafka() throws IOException {
         assertThat(ReadmeBlocks.in("README.md", "python"))
                 .isNotEmpty()
-                .isEqualTo(ReadmeBlocks.in("docs/kafka.md", "python"));
+                .isEqualTo(ReadmeBlocks.in("docs/how-to/kafka-clients.md", "python"));
     }
 
     @Slow("runs commands on a local cluster")
     @ParameterizedTest
-    @ValueSource(strings = {"README.md", "docs/tour.md", "docs/security.md"})
+    @ValueSource(strings = {"README.md", "docs/tutorial/tour.md", "docs/tutorial/secure-cluster.md"})
     void theCommandsPrintTheDocumentedOutput(String page) throws Exception {
         Shell shell = new Shell(folder);
         int firstPort = TestPorts.nextCluster();

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.config.ConfigDef;
 import org.junit.jupiter.api.Test;
 
-/** Checks that docs/errors.md and docs/configuration.md match the code. */
+/** Checks that docs/reference/errors.md and docs/reference/configuration.md match the code. */
 class ReferenceTest {
     @Test
     void everyErrorCodeIsListedWithItsMeaning() throws IOException {
@@ -26,7 +26,7 @@ class ReferenceTest {
                         code.retriable() ? "yes" : "no"))
                 .collect(Collectors.joining());
 
-        new ReferencePage("docs/errors.md")
+        new ReferencePage("docs/reference/errors.md")
                 .mustBe("# Error codes\n\n"
                         + "Generated from `ErrorCode`. Numbers never change. `raftlog explain RL-1004` says the same.\n\n"
                         + "In Java, an operation that did not happen fails with `RefusedException`, one that may have happened"
@@ -47,7 +47,7 @@ class ReferenceTest {
 
     @Test
     void everyConfigurationKeyIsListedWithItsValidValues() throws IOException {
-        new ReferencePage("docs/configuration.md")
+        new ReferencePage("docs/reference/configuration.md")
                 .mustBe("# Configuration\n\n"
                         + "Generated from the definitions that a node checks. It refuses to start with an unknown key or a"
                         + " bad value.\n\n## A node\n\n"

@@ -23,6 +23,15 @@ public final class Repository {
         return Files.readString(ROOT.resolve(file));
     }
 
+    /** The concatenated text of several files. */
+    static String readAll(List<String> files) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (String file : files) {
+            text.append(read(file));
+        }
+        return text.toString();
+    }
+
     /**
      * Returns the distribution if Maven has packaged it in this build. Returns empty under {@code mvn test}, where an
      * existing distribution may be outdated.

@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 
-/** The examples of docs/sdk.md. The code between two markers must match a block of that page exactly. */
+/** The examples of docs/how-to/sdk.md. The code between two markers must match a block of that page exactly. */
 final class SdkExamples {
     private SdkExamples() {}
 

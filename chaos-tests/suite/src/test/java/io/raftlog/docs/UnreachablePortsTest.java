@@ -115,8 +115,8 @@ class UnreachablePortsTest {
     }
 
     /**
-     * Moves rl3 and then rl2 as docs/operations.md says, and repairs their configurations. rl1 is not restarted. Each
-     * node is stopped first, because a running node whose address changes would cause a justified notice.
+     * Moves rl3 and then rl2 as docs/how-to/machines.md says, and repairs their configurations. rl1 is not restarted.
+     * Each node is stopped first, because a running node whose address changes would cause a justified notice.
      */
     private static void machinesMove(NetworkHosts hosts) {
         hosts.run("rl3", "systemctl stop raftlog");

@@ -9,7 +9,7 @@ import io.raftlog.client.admin.NewTopic;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The example test of docs/sdk.md. The text between the two markers must match that page exactly. */
+/** The example test of docs/how-to/sdk.md. The text between the two markers must match that page exactly. */
 // page begins
 @RaftlogCluster(nodes = 3) // real processes, started once and shared between test classes
 class OrdersTest {

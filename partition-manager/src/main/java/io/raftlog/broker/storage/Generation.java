@@ -185,7 +185,7 @@ public final class Generation {
                 "the cluster was recovered without node " + nodeId + ", so its data belongs to an abandoned history."
                         + " The files are kept",
                 "to rejoin the cluster, move data.dir away and start the node with an empty one; see"
-                        + " docs/operations.md, \"A majority is lost\"");
+                        + " docs/how-to/lost-majority.md");
     }
 
     /**

@@ -71,7 +71,7 @@ class AclComparisonTest {
     /** The fields that depend on a decision. The comparison without ACLs covers the others. */
     private static final Pattern DECIDED = Pattern.compile("(?i)|.*(errorCode|authorizedOperations|name|])");
 
-    /** Where raftlog hides the name of a topic or group that Kafka shows. docs/kafka.md lists these. */
+    /** Where raftlog hides the name of a topic or group that Kafka shows. docs/reference/kafka.md lists these. */
     private static final Set<ApiKeys> STRICTER =
             Set.of(ApiKeys.DESCRIBE_LOG_DIRS, ApiKeys.LIST_CONFIG_RESOURCES, ApiKeys.ELECT_LEADERS);
 

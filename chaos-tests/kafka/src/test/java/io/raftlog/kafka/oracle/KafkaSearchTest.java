@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Searches for new differences with random seeds. It continues after a difference, and saves the first run that shows
- * each kind of difference to {@code target/oracle-search}. See {@code docs/testing.md} for its settings.
+ * each kind of difference to {@code target/oracle-search}. See {@code docs/how-to/testing.md} for its settings.
  */
 @LongRunning("half an hour of random seeds")
 class KafkaSearchTest {

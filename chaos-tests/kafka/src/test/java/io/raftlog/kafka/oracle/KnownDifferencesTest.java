@@ -10,9 +10,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the table of differences in docs/kafka.md. {@code -Draftlog.docs.write=true} rewrites the table instead. */
+/**
+ * Checks the table of differences in docs/reference/kafka.md. {@code -Draftlog.docs.write=true} rewrites the table
+ * instead.
+ */
 class KnownDifferencesTest {
-    private static final Path PAGE = Path.of("..", "..", "docs", "kafka.md");
+    private static final Path PAGE = Path.of("..", "..", "docs", "reference", "kafka.md");
     private static final String TABLE = "(?ms)(^## What differs from Kafka$.*?)(?:^\\|[^\n]*\n)+";
 
     @Test
@@ -27,7 +30,7 @@ class KnownDifferencesTest {
         }
 
         assertThat(Files.readString(PAGE))
-                .as("docs/kafka.md: to update it, run this test with -Draftlog.docs.write=true")
+                .as("docs/reference/kafka.md: to update it, run this test with -Draftlog.docs.write=true")
                 .contains("\n\n" + table + "\n");
     }
 

@@ -1,5 +1,5 @@
 # The intentional differences between raftlog and Kafka. The comparison with a real Kafka broker fails on any other
-# difference, and docs/kafka.md prints this list (KnownDifferencesTest).
+# difference, and docs/reference/kafka.md prints this list (KnownDifferencesTest).
 #
 #   subject, kafka, raftlog, reason   the cells of the page's table, in Markdown
 #   matches                           how the difference appears in the comparison; omitted if it cannot occur on a single node
@@ -24,7 +24,7 @@
 - subject: lists in a request
   kafka: accepts a million entries in each list, and answers every repetition of a group, a config resource, a transactional id or a partition's offset or producers
   raftlog: closes the connection above 100,000 entries in a request (fewer in one above 1.5 MB, but at least 10,000) or 32,768 in one list, and if a response would exceed about a sixteenth of the heap. It answers only the first few repetitions, describes the configs of at most 2,000 groups at a time, and creates at most 100 topics for one `Metadata` request. It also closes the connection if invalid UTF-8 makes a string longer than 32,767 bytes
-  reason: a small request must not exhaust the heap ([design](design/budgets.md#requests-that-have-arrived))
+  reason: a small request must not exhaust the heap ([design](../design/budgets.md#requests-that-have-arrived))
 
 - subject: regular expressions
   kafka: compiles any pattern
@@ -127,7 +127,7 @@
 - subject: batches that follow a batch rejected with a transient error, such as an election or a full disk
   kafka: accepts them once the error has cleared, so the retried batch is appended after them
   raftlog: rejects them too, until the producer has paused for 50 ms
-  reason: this preserves the order of non-idempotent producers ([design](design/kafka-listener.md#request-order))
+  reason: this preserves the order of non-idempotent producers ([design](../design/kafka-listener.md#request-order))
 
 - subject: a partition that appears twice in one `Produce` request
   kafka: appends the last batch, drops the other, and reports success
@@ -194,7 +194,7 @@
 - subject: a Metadata request that creates a topic
   kafka: reports the topic as unknown, and the client retries
   raftlog: returns the topic and its leaders
-  reason: the request waits for leaders anyway ([design](design/kafka-listener.md#leaders-in-metadata))
+  reason: the request waits for leaders anyway ([design](../design/kafka-listener.md#leaders-in-metadata))
   matches:
     - {api: Metadata, request: 'allowAutoTopicCreation=true|^Metadata v[0-3] ', field: 'topics\[[^]]*].errorCode', kafka: UNKNOWN_TOPIC_OR_PARTITION, raftlog: NONE, diverges: true}
 
@@ -216,7 +216,7 @@
 - subject: "`min.insync.replicas`"
   kafka: is 1 by default, and can require all replicas
   raftlog: is always a majority. A value above the majority is rejected
-  reason: Raft commits with a majority ([design](design/kafka-listener.md#topic-settings))
+  reason: Raft commits with a majority ([design](../design/kafka-listener.md#topic-settings))
   matches:
     - {api: CreateTopics|DescribeConfigs, field: '.*configs\[min.insync.replicas].configSource', kafka: '3', raftlog: '5'}
     - {api: DescribeConfigs, field: '.*configs\[min.insync.replicas].synonyms\[.*'}
@@ -262,7 +262,7 @@
 - subject: feature levels
   kafka: supports a range for each feature, and `kafka-features` selects the level
   raftlog: has one level each of `metadata.version` (that of Kafka 4.3), `group.version`, `streams.version` and `transaction.version`
-  reason: raftlog's own formats follow the [cluster level](operations.md#upgrade)
+  reason: raftlog's own formats follow the [cluster level](../how-to/upgrade.md)
   matches:
     - {api: ApiVersions, field: 'finalizedFeaturesEpoch|supportedFeatures\[[^]]*].minVersion'}
     - {api: ApiVersions, field: '(supported|finalized)Features\[(kraft|share|eligible.leader.replicas).version]', raftlog: absent}
@@ -316,7 +316,7 @@
 - subject: quotas
   kafka: also has `request_percentage`, `controller_mutation_rate` and quotas for IP addresses
   raftlog: has `producer_byte_rate` and `consumer_byte_rate`, and refuses the others by name
-  reason: each user has a share of a node's [budgets](design/budgets.md) instead
+  reason: each user has a share of a node's [budgets](../design/budgets.md) instead
 
 - subject: number and names of users, ACLs and quotas
   kafka: has no limit on their numbers, and takes any name
@@ -331,12 +331,12 @@
 - subject: names in lists
   kafka: shows all groups, log directories, reassignments, elections and config resources to a user with a permission on the cluster, and the topics of a classic group to anyone who may describe the group
   raftlog: leaves out every topic and group that the user may not describe
-  reason: a name can be a secret ([design](design/security.md#permissions-on-kafkas-port))
+  reason: a name can be a secret ([design](../design/security.md#permissions-on-kafkas-port))
 
 - subject: topics that a classic consumer may not describe
   kafka: accepts them in its subscription, and in the assignments of a group's leader
   raftlog: leaves them out of the subscription, and returns `TOPIC_AUTHORIZATION_FAILED` to a leader that assigns one
-  reason: an assignment would tell whether a guessed topic exists ([design](design/security.md#permissions-on-kafkas-port))
+  reason: an assignment would tell whether a guessed topic exists ([design](../design/security.md#permissions-on-kafkas-port))
 
 - subject: a batch without a transaction that has the producer id of a transactional producer, or a transactional id of the SDK
   kafka: needs only Write on the topic, or on the id
@@ -353,7 +353,7 @@
 - subject: committed offsets of a group without members
   kafka: are deleted after `offsets.retention.minutes`
   raftlog: are kept at least that long, and are then evicted only when another group needs the capacity. The retention time in a commit (versions 2 to 4) is ignored
-  reason: an application that was stopped for a week must not skip records ([design](design/groups.md#limits-and-eviction))
+  reason: an application that was stopped for a week must not skip records ([design](../design/groups.md#limits-and-eviction))
 
 - subject: number of groups, committed offsets and members
   kafka: has no limit
@@ -377,7 +377,7 @@
 
 - subject: aborted transactions of a partition
   kafka: has no limit
-  raftlog: refuses to add a partition to a transaction if its aborted transactions or its producers are at [their limit](design/write-path.md#producer-state)
+  raftlog: refuses to add a partition to a transaction if its aborted transactions or its producers are at [their limit](../design/write-path.md#producer-state)
   reason: both are in the heap, and a marker cannot be refused
 
 - subject: memory of groups
@@ -395,7 +395,7 @@
 - subject: group coordinators
   kafka: are spread over the brokers
   raftlog: one node coordinates all groups
-  reason: groups are in the metadata group ([design](design/groups.md))
+  reason: groups are in the metadata group ([design](../design/groups.md))
 
 # Producers and transactions
 
@@ -412,24 +412,24 @@
 - subject: unused transactional ids
   kafka: keeps all for seven days
   raftlog: keeps them as long, up to `transactional.ids.max.bytes`, which by default is about 170,000 ids with 4 GiB of heap, and 7,000 with 384 MiB. Above that, the oldest ids of the Flink job with the most ids are evicted
-  reason: every node has them in its heap ([design](design/transactions.md#expiration))
+  reason: every node has them in its heap ([design](../design/transactions.md#expiration))
 
 - subject: producers of a partition
   kafka: tracks any number, each for a day
   raftlog: tracks up to `partition.max.producers`, 250,000 by default, and rejects further producers. The limit is lower with a small heap, or while a node's heap for producers is scarce. Then, and above 8,192, idle producers expire after 15 minutes
-  reason: they are in the heap and in each checkpoint ([design](design/write-path.md#producer-state))
+  reason: they are in the heap and in each checkpoint ([design](../design/write-path.md#producer-state))
 
 - subject: an unknown producer whose batch has a sequence above 0
   kafka: accepts the batch
   raftlog: returns `NOT_ENOUGH_REPLICAS`, and accepts the retry of the producer's earliest batch
-  reason: the batch may have overtaken an earlier one ([design](design/kafka-listener.md#unknown-producers))
+  reason: the batch may have overtaken an earlier one ([design](../design/kafka-listener.md#unknown-producers))
   matches:
     - {api: Produce, request: 'baseSequence=[1-9]', field: '.*\.errorCode', kafka: NONE|OUT_OF_ORDER_SEQUENCE_NUMBER, raftlog: NOT_ENOUGH_REPLICAS, diverges: true}
 
 - subject: transaction markers
   kafka: have no header
   raftlog: have the header `raftlog.transaction`. Clients do not expose markers to applications
-  reason: the header records where the transaction began ([design](design/transactions.md#in-the-partition))
+  reason: the header records where the transaction began ([design](../design/transactions.md#in-the-partition))
   matches:
     - {api: Fetch, field: '.*\.headers', kafka: '\[]', raftlog: '\[raftlog\.transaction=.*'}
 
@@ -458,7 +458,7 @@
 - subject: a producer whose open transaction was aborted by its successor
   kafka: lets it bump its epoch until the successor has retried `InitProducerId`
   raftlog: fences it at once
-  reason: a replaced producer must not continue ([design](design/transactions.md#the-coordinator))
+  reason: a replaced producer must not continue ([design](../design/transactions.md#the-coordinator))
   matches:
     - {api: EndTxn, request: '^EndTxn v5 ', field: errorCode, kafka: NONE|INVALID_TXN_STATE, raftlog: PRODUCER_FENCED, diverges: true}
     - {api: InitProducerId, request: 'producerEpoch=\d', field: errorCode, kafka: NONE, raftlog: PRODUCER_FENCED|INVALID_PRODUCER_EPOCH, diverges: true}

@@ -16,8 +16,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Checks that docs/cli.md matches the output of {@code --help}. The test is in this package because the command classes
- * are package-private.
+ * Checks that docs/reference/cli.md matches the output of {@code --help}. The test is in this package because the
+ * command classes are package-private.
  */
 class CliReferenceTest {
     @Test
@@ -33,7 +33,7 @@ class CliReferenceTest {
             page.append('\n').append(section(command));
         }
 
-        new ReferencePage("docs/cli.md").mustBe(page.toString());
+        new ReferencePage("docs/reference/cli.md").mustBe(page.toString());
     }
 
     private static String section(CommandSpec command) {

@@ -54,7 +54,7 @@ public record MajorityContact(int nodeId, Supplier<Set<Integer>> voters, Supplie
                                 .map(peer -> "node " + peer.nodeId() + " for " + peer.heartbeatAgeMs() / 1_000 + " s")
                                 .collect(Collectors.joining(", ")),
                 "start those nodes, or repair the network; do not restart this node. If their data is gone, see"
-                        + " docs/operations.md, \"A majority is lost\"",
+                        + " docs/how-to/lost-majority.md",
                 Severity.PROBLEM));
     }
 }

@@ -259,7 +259,7 @@ class RecordsTest {
     void theCurlCommandsOfTheDocumentationPrintWhatItSays() throws Exception {
         assumeTrue(new ProcessBuilder("bash", "-c", "command -v curl").start().waitFor() == 0, "curl is not installed");
         create("orders", 1);
-        String page = Files.readString(Path.of("../../docs/console.md"));
+        String page = Files.readString(Path.of("../../docs/how-to/console.md"));
         String session = first(Pattern.compile("(?s)## Produce and read with curl.*?```console\n(.*?)```"), page);
         List<String> steps = List.of(session.substring(2).split("(?m)^\\$ ", -1));
 
