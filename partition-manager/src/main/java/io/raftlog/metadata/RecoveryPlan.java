@@ -31,7 +31,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Decides how a cluster continues with the replicas that are left; see {@code docs/design/lost-majority.md}. A group
+ * Decides how a cluster continues with the replicas that are left; see {@code docs/design/recovery.md}. A group
  * that has a quorum keeps all its entries. In any other group, the most up-to-date replica (Raft §5.4.1) becomes the
  * only voter.
  *

@@ -8,7 +8,7 @@ import java.util.Locale;
  * into every heap at once.
  *
  * <p>No share depends on how much of another share is in use. So nodes with equal heaps have equal limits, and a
- * follower has room for the state that its leader admits. docs/design/budgets.md explains the numbers.
+ * follower has room for the state that its leader admits. docs/reference/limits.md lists the numbers.
  */
 public enum HeapShare {
     /**

@@ -39,7 +39,6 @@ class PageRules {
      */
     private static final Set<String> EXTERNAL_NAMES = Set.of(
             "FileChannel",
-            "Flow",
             "LogAppendTime",
             "ProducerPerformance",
             "StateMachine",

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 
 /**
  * Finds timed-out transactions and expired transactional ids. Only the leader of the metadata group searches, and
- * proposes the result, so that applying an entry never requires a scan. See {@code docs/design/transactions.md}.
+ * proposes the result, so that applying an entry never requires a scan. See {@code docs/design/coordinators.md}.
  *
  * <p>Confined to one thread.
  */

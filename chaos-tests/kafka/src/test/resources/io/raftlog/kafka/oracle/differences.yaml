@@ -353,7 +353,7 @@
 - subject: committed offsets of a group without members
   kafka: are deleted after `offsets.retention.minutes`
   raftlog: are kept at least that long, and are then evicted only when another group needs the capacity. The retention time in a commit (versions 2 to 4) is ignored
-  reason: an application that was stopped for a week must not skip records ([design](../design/groups.md#limits-and-eviction))
+  reason: an application that was stopped for a week must not skip records ([design](../design/coordinators.md#limits-and-eviction))
 
 - subject: number of groups, committed offsets and members
   kafka: has no limit
@@ -395,7 +395,7 @@
 - subject: group coordinators
   kafka: are spread over the brokers
   raftlog: one node coordinates all groups
-  reason: groups are in the metadata group ([design](../design/groups.md))
+  reason: groups are in the metadata group ([design](../design/coordinators.md#consumer-groups))
 
 # Producers and transactions
 
@@ -412,7 +412,7 @@
 - subject: unused transactional ids
   kafka: keeps all for seven days
   raftlog: keeps them as long, up to `transactional.ids.max.bytes`, which by default is about 170,000 ids with 4 GiB of heap, and 7,000 with 384 MiB. Above that, the oldest ids of the Flink job with the most ids are evicted
-  reason: every node has them in its heap ([design](../design/transactions.md#expiration))
+  reason: every node has them in its heap ([design](../design/coordinators.md#expiration))
 
 - subject: producers of a partition
   kafka: tracks any number, each for a day
@@ -429,7 +429,7 @@
 - subject: transaction markers
   kafka: have no header
   raftlog: have the header `raftlog.transaction`. Clients do not expose markers to applications
-  reason: the header records where the transaction began ([design](../design/transactions.md#in-the-partition))
+  reason: the header records where the transaction began ([design](../design/coordinators.md#in-the-partition))
   matches:
     - {api: Fetch, field: '.*\.headers', kafka: '\[]', raftlog: '\[raftlog\.transaction=.*'}
 
@@ -458,7 +458,7 @@
 - subject: a producer whose open transaction was aborted by its successor
   kafka: lets it bump its epoch until the successor has retried `InitProducerId`
   raftlog: fences it at once
-  reason: a replaced producer must not continue ([design](../design/transactions.md#the-coordinator))
+  reason: a replaced producer must not continue ([design](../design/coordinators.md#transactions))
   matches:
     - {api: EndTxn, request: '^EndTxn v5 ', field: errorCode, kafka: NONE|INVALID_TXN_STATE, raftlog: PRODUCER_FENCED, diverges: true}
     - {api: InitProducerId, request: 'producerEpoch=\d', field: errorCode, kafka: NONE, raftlog: PRODUCER_FENCED|INVALID_PRODUCER_EPOCH, diverges: true}

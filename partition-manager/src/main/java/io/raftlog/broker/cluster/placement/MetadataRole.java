@@ -29,8 +29,9 @@ import org.slf4j.LoggerFactory;
  * voter ─► replica deleted ─► observer ─► seed downloaded ─► listener ─► voter
  * </pre>
  *
- * <p>A deleted replica has forgotten its votes and entries. So the next replica begins with a seed from after the old one
- * has left the group, and never has a log or a term in which the old one counted; see {@code docs/design/observers.md}.
+ * <p>A deleted replica has forgotten its votes and entries. So the next replica begins with a seed from after the old
+ * one has left the group, and never has a log or a term in which the old one counted; see
+ * {@code docs/design/membership.md}.
  *
  * <p>{@link #run} is confined to one thread. The other methods are thread-safe.
  */

@@ -1,4 +1,4 @@
-/** Decides on the metadata leader when the cluster repairs and balances itself; see docs/design/repair.md. */
+/** Decides on the metadata leader when the cluster repairs and balances itself; see docs/design/placement.md. */
 @NullMarked
 package io.raftlog.broker.cluster.repair;
 

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Enforces the limits on the number of groups and offsets. When a limit is reached, the least recently used groups are
  * evicted, but only if Kafka would already have expired them: they have no members and have been unused for the offset
- * retention period. See {@code docs/design/groups.md}.
+ * retention period. See {@code docs/design/coordinators.md}.
  *
  * <p>An operation is admitted as soon as enough groups can be evicted. The eviction runs afterwards as a separate
  * operation, so that its records do not count against the batch size limit of the admitted operation.

@@ -99,7 +99,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Handles the group requests of Kafka clients. This class replaces Kafka's {@code GroupCoordinatorService}, and
- * performs the same validation before a request reaches the shard. See {@code docs/design/groups.md}.
+ * performs the same validation before a request reaches the shard.
  *
  * <p>Kafka clients and raftlog clients can be members of the same group. Kafka's rules apply to Kafka clients: they may
  * commit a lower offset, or one beyond the end. Errors are in the response; no future fails.

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Gives SDK members their own session timeout. The Kafka library has one session timeout per group, which is configured
- * for Kafka clients and is several times longer than the SDK's. See {@code docs/design/groups.md}.
+ * for Kafka clients and is several times longer than the SDK's.
  *
  * <p>An SDK member's record carries a tagged field (KIP-482), so that a new coordinator can apply the shorter timeout
  * without waiting for a heartbeat. That heartbeat would never come if the member died together with the previous

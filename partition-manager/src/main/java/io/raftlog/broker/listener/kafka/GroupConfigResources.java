@@ -17,7 +17,6 @@ import org.apache.kafka.coordinator.group.GroupConfig;
 
 /**
  * The settings of groups. Their names, defaults and bounds are those of the hosted coordinator.
- * See {@code docs/design/groups.md}.
  *
  * <p>Thread-safe.
  */
