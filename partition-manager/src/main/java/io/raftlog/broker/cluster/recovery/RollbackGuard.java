@@ -184,8 +184,8 @@ public final class RollbackGuard {
                                 + " had committed entries that the other nodes have lost; its files are kept in "
                                 + directory.diverged() + ": " + names.get(0)
                                 + (names.size() > 1 ? " and " + (names.size() - 1) + " more" : ""),
-                        "save the records that you need, then remove that directory; see docs/how-to/troubleshooting.md,"
-                                + " \"An older copy of a data directory\"",
+                        "save the records that you need, then remove that directory; see"
+                                + " docs/how-to/troubleshooting.md, \"An older copy of a data directory\"",
                         Severity.PROBLEM));
     }
 }
