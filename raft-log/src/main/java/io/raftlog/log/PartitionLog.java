@@ -173,6 +173,8 @@ public final class PartitionLog implements Closeable {
     private void rollActive() throws IOException {
         LogView current = view;
         current.active().seal(disk);
+        // Recovery trusts the time index of a segment that has a successor, so that index must be durable first.
+        disk.syncDirectory(directory);
         durableEndOffset = current.endOffset();
         Segment next = LogRecovery.newSegment(disk, new SegmentFiles(directory, current.endOffset()), settings);
         disk.syncDirectory(directory);

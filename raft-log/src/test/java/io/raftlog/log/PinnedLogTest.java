@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.CrashStates;
 import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -87,6 +90,30 @@ class PinnedLogTest {
         disk.place(index, Arrays.copyOf(whole, whole.length - TIME_ENTRY_BYTES));
 
         assertThatThrownBy(() -> verify(bytes -> true)).hasMessageContaining("does not match the timestamps");
+    }
+
+    @Test
+    void aPowerCutDuringARollLeavesNoStaleTimeIndex() throws IOException {
+        List<SimulatedDisk> states = new ArrayList<>();
+        try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk)) {
+            log.roll();
+            Batches.appendSingly(log, 4, 50);
+            log.flush();
+            log.saveIndexesBelow(log.endOffset());
+            disk.syncDirectory(directory);
+            for (long timestamp : List.of(9_000L, 1L, 1L, 1L, 1L, 1L)) {
+                Batches.append(log, Batches.batch(log.endOffset(), 50, timestamp));
+            }
+            log.flush();
+            disk.beforeEachStep(step -> states.addAll(CrashStates.of(disk).atMost(100, new Random(1))));
+            log.roll();
+        }
+
+        for (SimulatedDisk state : states) {
+            try (PartitionLog log = PartitionLog.open(directory, SETTINGS, state)) {
+                assertThat(log.largestTimestamp()).isEqualTo(9_000);
+            }
+        }
     }
 
     private void verify(IoThrottle throttle) throws IOException {
