@@ -7,7 +7,6 @@ import io.raftlog.broker.api.TransactionHandler;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.model.PartitionId;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -52,8 +50,6 @@ import org.apache.kafka.common.requests.InitProducerIdRequest;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
 import org.apache.kafka.common.requests.WriteTxnMarkersRequest;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Translates the requests for producer ids and transactions, in both versions of Kafka's transaction protocol (KIP-98,
@@ -62,7 +58,6 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe.
  */
 final class TransactionRequests {
-    private static final Logger LOG = LoggerFactory.getLogger(TransactionRequests.class);
 
     /** Earlier versions of InitProducerId use INVALID_PRODUCER_EPOCH in place of PRODUCER_FENCED. */
     private static final short FIRST_INIT_VERSION_WITH_FENCED = 4;
@@ -78,7 +73,6 @@ final class TransactionRequests {
 
     private final KafkaBackend backend;
     private final TransactionHandler transactions;
-    private final AtomicBoolean loggedLevelTooLow = new AtomicBoolean();
 
     TransactionRequests(KafkaBackend backend) {
         this.backend = backend;
@@ -128,11 +122,7 @@ final class TransactionRequests {
                 refusal -> response.setErrorCode(initError(refusal, version).code()));
     }
 
-    private Errors initError(Refusal refusal, short version) {
-        if (refusal.code() == ErrorCode.LEVEL_TOO_LOW && !loggedLevelTooLow.getAndSet(true)) {
-            // Log the reason, because the response has no field for it.
-            LOG.warn("cannot start a transactional Kafka producer: {}", KafkaErrors.message(refusal));
-        }
+    private static Errors initError(Refusal refusal, short version) {
         return switch (refusal.code()) {
             case INVALID_REQUEST -> Errors.INVALID_TRANSACTION_TIMEOUT;
             case NOT_READY -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
