@@ -161,6 +161,7 @@ public final class DebugCommand {
             if (home != null) {
                 bundle.add(
                         "node/jvm.options", () -> NodeDiagnostics.redacted(Path.of(home, "conf/server-jvm.options")));
+                bundle.add("node/shared-jvm.options", () -> NodeDiagnostics.redacted(Path.of(home, "lib/jvm.options")));
             }
             if (isService) {
                 if (Files.exists(SERVICE_ENVIRONMENT)) {
