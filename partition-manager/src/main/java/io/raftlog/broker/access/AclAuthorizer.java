@@ -33,6 +33,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The authorizer of a node. It decides by the ACLs in this node's copy of the metadata, and by the security mode: in
@@ -43,6 +45,10 @@ import java.util.function.Supplier;
 public final class AclAuthorizer implements Authorizer {
     /** How many permissions of one request get an audit line of their own. The others are counted in one line. */
     static final int MAX_AUDITED = 16;
+
+    /** An id that ends in what changes with each deployment: a UUID and any suffix, or counters. Group 1 is the rest. */
+    private static final Pattern GENERATED_ID =
+            Pattern.compile("(.+?[-._:])(?:\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}.*|\\d[-\\d]*)");
 
     private record Indexed(Collection<Acl> acls, AclIndex index) {}
 
@@ -324,14 +330,17 @@ public final class AclAuthorizer implements Authorizer {
 
     private static Acl allowing(Observation seen) {
         Action action = action(seen.getOperation(), seen.getResourceType(), seen.getResourceName());
+        Matcher id = GENERATED_ID.matcher(action.name());
+        boolean generated =
+                (action.type() == ResourceType.GROUP || action.type() == ResourceType.TRANSACTIONAL_ID) && id.matches();
         return new Acl(
                 seen.getPrincipal(),
                 Acl.WILDCARD,
                 action.operation(),
                 Acl.PermissionType.ALLOW,
                 action.type(),
-                action.name(),
-                Acl.PatternType.LITERAL);
+                generated ? id.group(1) : action.name(),
+                generated ? Acl.PatternType.PREFIXED : Acl.PatternType.LITERAL);
     }
 
     /**

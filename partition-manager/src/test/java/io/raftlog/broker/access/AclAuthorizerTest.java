@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -168,6 +169,24 @@ class AclAuthorizerTest {
         assertThat(authorizer.observed().getObservationsList())
                 .singleElement()
                 .matches(seen -> seen.getResourceName().equals("payroll"));
+    }
+
+    @Test
+    void theSuggestionsAllowTheIdsOfTheNextDeployment() {
+        IntFunction<List<Permission>> deployment = run -> List.of(
+                WRITE.transactionalId("wc-" + new UUID(run, run) + "-1"),
+                WRITE.transactionalId("sink-0-" + run),
+                READ.group("console-consumer-" + run),
+                READ.topic("orders-1"));
+        mode = SecurityMode.OBSERVE;
+        authorizer.check(SHOP, "Request", deployment.apply(1));
+
+        add(authorizer.suggest(authorizer.observed().getObservationsList()).toArray(Acl[]::new));
+        mode = SecurityMode.ENFORCE;
+
+        assertThat(deployment.apply(2)).allMatch(needed -> authorizer.allows(SHOP, needed));
+        assertThat(List.of(WRITE.transactionalId("wc2"), READ.topic("orders-2")))
+                .noneMatch(other -> authorizer.allows(SHOP, other));
     }
 
     @Test
