@@ -106,7 +106,7 @@ record Serving(
     /** How long a produce request waits for a partition leader. This is longer than a typical election. */
     private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(1);
 
-    /** A node whose metadata may be older than this takes no logins, because it cannot know of a deleted user. */
+    /** A node whose metadata may be older than this serves no user, because it cannot know of a deleted user. */
     private static final Duration MAX_AGE_OF_USERS = Duration.ofMinutes(1);
 
     /**
@@ -282,10 +282,12 @@ record Serving(
 
     private static Logins.Freshness freshness(Consensus consensus, ServingGate gate) {
         Optional<Duration> lag = consensus.freshness().lag().map(MetadataFreshness.Lag::age);
-        if (gate.refusal().isPresent()
-                || consensus.majority().isLostFor(MAX_AGE_OF_USERS)
-                || lag.filter(age -> age.compareTo(MAX_AGE_OF_USERS) >= 0).isPresent()) {
+        if (gate.refusal().isPresent()) {
             return Logins.Freshness.UNUSABLE;
+        }
+        if (consensus.majority().isLostFor(MAX_AGE_OF_USERS)
+                || lag.filter(age -> age.compareTo(MAX_AGE_OF_USERS) >= 0).isPresent()) {
+            return Logins.Freshness.EXPIRED;
         }
         return lag.isPresent() || consensus.majority().isLostFor(Duration.ZERO)
                 ? Logins.Freshness.BEHIND

@@ -110,7 +110,7 @@ class KafkaLoginTest {
                 .start();
         cluster.createPartition(TOPIC);
         port = new SecuredKafkaPort(cluster, 1);
-        port.createUser("shop");
+        port.createUser("shop", /* external= */ true);
         LOG.list = new CopyOnWriteArrayList<>();
         LOG.start();
         NODE_LOG.addAppender(LOG);
@@ -251,7 +251,7 @@ class KafkaLoginTest {
             assertThat(bearer(client, issuer.signed("late", Duration.ofHours(1)))
                             .errorCode())
                     .isZero();
-            port.createUser("late");
+            port.createUser("late", /* external= */ true);
             assertThat(describeTopic(client)).isEqualTo(Errors.NONE);
 
             cluster.client(1)

@@ -40,10 +40,15 @@ record SecuredKafkaPort(TestCluster cluster, int nodeId) {
 
     /** Creates a user with {@link #PASSWORD} that may do everything with {@link RawKafkaClient#TOPIC}. */
     void createUser(String name) {
+        createUser(name, false);
+    }
+
+    void createUser(String name, boolean external) {
         var request = CreateUserRequest.newBuilder()
                 .setName(name)
                 .addAllCredentials(SecurityProtos.credentialsToProto(CREDENTIALS))
-                .addAcls(SecurityProtos.toProto(aclOf(name)));
+                .addAcls(SecurityProtos.toProto(aclOf(name)))
+                .setExternal(external);
         assertThat(cluster.client(nodeId)
                         .security()
                         .createUser(request.build())

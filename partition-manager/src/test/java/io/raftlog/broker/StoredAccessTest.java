@@ -125,7 +125,10 @@ class StoredAccessTest {
                             .concat(shown.getStoredKey())
                             .concat(shown.getServerKey())
                             .isEmpty());
-            var copy = CreateUserRequest.newBuilder().setName("copy").addAllCredentials(admin.getCredentialsList());
+            var copy = CreateUserRequest.newBuilder()
+                    .setName("copy")
+                    .addAllCredentials(admin.getCredentialsList())
+                    .setCertificateTag(admin.getCertificateTag());
             assertSuccess(security.createUser(copy.build()).getError());
             assertSuccess(security.deleteUser(
                             DeleteUserRequest.newBuilder().setName("admin").build())

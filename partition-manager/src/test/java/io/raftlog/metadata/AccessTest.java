@@ -72,7 +72,7 @@ class AccessTest {
         ScramCredential next = credential(SCRAM_SHA_512, "next");
 
         metadata.accept(commands.alterUser("shop", List.of(next), false));
-        assertThat(shop()).isEqualTo(new User("shop", List.of(next), first));
+        assertThat(shop()).isEqualTo(new User("shop", List.of(next), first, false, 0));
 
         metadata.accept(commands.alterUser("shop", List.of(), true));
         long second = shop().sessionEpoch();

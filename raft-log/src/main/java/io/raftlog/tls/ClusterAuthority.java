@@ -173,7 +173,12 @@ public final class ClusterAuthority {
         return issue("raftlog server", names, now, NODE_LIFETIME, id_kp_serverAuth);
     }
 
-    /** Issues a client certificate that logs in as {@code User:name}. */
+    /** Issues a client certificate that is valid only while a stored user has this name and this tag. */
+    public CertifiedKey issueUser(String name, long tag, Duration lifetime, Instant now) {
+        return issue(name, List.of(uri(CertificateIdentity.User.uri(tag))), now, lifetime, id_kp_clientAuth);
+    }
+
+    /** Issues a client certificate that logs in as {@code User:name} without a stored user. It cannot be revoked. */
     public CertifiedKey issueUser(String name, Duration lifetime, Instant now) {
         return issue(name, List.of(), now, lifetime, id_kp_clientAuth);
     }

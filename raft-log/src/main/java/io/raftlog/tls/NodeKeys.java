@@ -176,7 +176,7 @@ public final class NodeKeys {
     }
 
     /**
-     * Returns the admin or the user that a client's certificate proves, or {@code None}; never a node. The chain is
+     * Returns the identity that a client's certificate proves, or {@code None}; never a node. The chain is
      * validated again, because a resumed TLS session may be older than a change of the CAs.
      *
      * @param chain not empty
@@ -186,9 +186,15 @@ public final class NodeKeys {
         if (claimed instanceof CertificateIdentity.Node) {
             return new CertificateIdentity.None("the certificate is a node's");
         }
-        return trust(chain).holds()
-                ? claimed
-                : new CertificateIdentity.None("the certificate has expired, or its CA is not trusted");
+        if (!trust(chain).holds()) {
+            return new CertificateIdentity.None("the certificate has expired, or its CA is not trusted");
+        }
+        try {
+            current.authority().checkClient(chain);
+            return claimed;
+        } catch (CertificateException ofAnotherCa) {
+            return CertificateIdentity.external(chain.get(0));
+        }
     }
 
     /** @param chain the certificates that the other end of a connection has shown; not empty */

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +37,10 @@ class NodeKeysTest {
 
         assertThat(identify(keys, authority.issueAdmin(now))).isEqualTo(new Admin());
         for (String name : List.of("shop", "admin,x", "#0c0161", "a+CN=b", "raftlog admin", "Zoë")) {
-            assertThat(identify(keys, authority.issueUser(name, DAY, now))).isEqualTo(new User(name));
+            assertThat(identify(keys, authority.issueUser(name, DAY, now)))
+                    .isEqualTo(new User(name, OptionalLong.empty()));
+            assertThat(identify(keys, authority.issueUser(name, -7, DAY, now)))
+                    .isEqualTo(new User(name, OptionalLong.of(-7)));
         }
         assertThat(List.of(
                         authority.issueNode("prod", 2, now),
@@ -47,19 +51,23 @@ class NodeKeysTest {
     }
 
     @Test
-    void anotherCaCertifiesOnlyUsers() throws Exception {
+    void anotherCaCertifiesOnlyExternalIdentities() throws Exception {
         var company = new TestCa();
         Optional<Path> ca = Optional.of(company.write(folder.resolve("ca.pem")));
         NodeKeys keys = keys(new TlsFiles(Optional.of(write(authority)), Optional.empty(), ca, Optional.empty(), ca));
 
-        assertThat(identify(keys, company.issue("CN=admin\\,x,O=company"))).isEqualTo(new User("admin,x"));
+        assertThat(identify(keys, company.issue("CN=admin\\,x,O=company")))
+                .isEqualTo(new CertificateIdentity.External("CN=admin\\,x,O=company", true, Optional.empty()));
+        assertThat(identify(keys, company.issue("CN=svc,CN=Users,DC=corp")))
+                .isEqualTo(new CertificateIdentity.External("CN=svc,CN=Users,DC=corp", true, Optional.empty()));
+        assertThat(identify(keys, company.issue("O=SPIRE", "spiffe://corp/shop")))
+                .isEqualTo(new CertificateIdentity.External("O=SPIRE", false, Optional.of("spiffe://corp/shop")));
         assertThat(List.of(
                         company.issue("CN=shop", "raftlog:admin"),
                         company.issue("CN=shop", NODE.uri()),
                         company.issue("CN=shop", "RAFTLOG://prod/node/1"),
-                        company.issue("CN=shop,CN=admin"),
-                        company.issue("CN=shop+CN=admin"),
-                        company.issue("O=company")))
+                        company.issue("CN=shop", User.uri(7)),
+                        company.issue("O=SPIRE", "spiffe://corp/shop", "spiffe://corp/admin")))
                 .allMatch(key -> identify(keys, key) instanceof None);
     }
 

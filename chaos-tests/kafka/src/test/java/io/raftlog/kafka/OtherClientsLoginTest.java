@@ -126,6 +126,7 @@ class OtherClientsLoginTest {
                     .security()
                     .createUser("shop", PASSWORD, List.of(orders))
                     .get();
+            client.admin().security().setExternal("shop", true).get();
         }
     }
 

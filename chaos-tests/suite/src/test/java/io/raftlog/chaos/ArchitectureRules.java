@@ -132,6 +132,8 @@ class ArchitectureRules {
                         "io.raftlog.verify.kafka..")
                 .and()
                 .doNotHaveFullyQualifiedName("io.raftlog.broker.config.GroupSettings")
+                .and()
+                .doNotHaveFullyQualifiedName("io.raftlog.broker.config.TlsSettings")
                 .should()
                 .dependOnClassesThat(resideInAPackage("org.apache.kafka..")
                         .and(DescribedPredicate.not(resideInAPackage("org.apache.kafka.common.config.."))))

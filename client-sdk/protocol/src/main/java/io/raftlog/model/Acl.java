@@ -28,6 +28,9 @@ public record Acl(
     /** The prefix that makes a principal of a user's name. */
     public static final String USER_PREFIX = "User:";
 
+    /** The prefix that makes a principal of a group in a token. */
+    public static final String GROUP_PREFIX = "Group:";
+
     private static final Comparator<Acl> ORDER = Comparator.comparing(Acl::principal)
             .thenComparing(Acl::resourceType)
             .thenComparing(Acl::resourceName)
@@ -77,6 +80,17 @@ public record Acl(
     /** A rule that allows the operation to a user from any host. */
     public static Acl allow(String user, Operation operation, ResourceType type, String name, PatternType pattern) {
         return new Acl(USER_PREFIX + user, WILDCARD, operation, PermissionType.ALLOW, type, name, pattern);
+    }
+
+    /** Returns the principal for a user's name. A principal, such as {@code Group:hr}, is returned as it is. */
+    public static String principalOf(String name) {
+        return name.startsWith(USER_PREFIX) || name.startsWith(GROUP_PREFIX) ? name : USER_PREFIX + name;
+    }
+
+    /** Returns the shortest name for which {@link #principalOf} gives this principal. */
+    public static String shortName(String principal) {
+        String name = principal.substring(principal.indexOf(':') + 1);
+        return principalOf(name).equals(principal) ? name : principal;
     }
 
     public boolean denies() {

@@ -33,14 +33,15 @@ final class AclIndex {
             EnumSet.of(Operation.READ, Operation.WRITE, Operation.DELETE, Operation.ALTER);
 
     /** @param address null if only the ACLs for every host apply */
-    record Subject(String principal, @Nullable InetAddress address) {
+    record Subject(
+            String principal, Set<String> aliases, @Nullable InetAddress address) {
         static Subject of(Caller caller) {
-            return new Subject(caller.principal(), caller.address());
+            return new Subject(caller.principal(), caller.aliases(), caller.address());
         }
 
         /** @param host an IP address, or any other text for none */
         static Subject of(String principal, String host) {
-            return new Subject(principal, parseAddress(host).orElse(null));
+            return new Subject(principal, Set.of(), parseAddress(host).orElse(null));
         }
     }
 
@@ -146,9 +147,13 @@ final class AclIndex {
     }
 
     private List<Rules> rulesOf(Subject subject, ResourceType type) {
-        return List.of(
-                rules.getOrDefault(new Key(subject.principal(), type), NO_RULES),
-                rules.getOrDefault(new Key(EVERY_USER, type), NO_RULES));
+        List<Rules> found = new ArrayList<>(2 + subject.aliases().size());
+        found.add(rules.getOrDefault(new Key(subject.principal(), type), NO_RULES));
+        found.add(rules.getOrDefault(new Key(EVERY_USER, type), NO_RULES));
+        for (String alias : subject.aliases()) {
+            found.add(rules.getOrDefault(new Key(alias, type), NO_RULES));
+        }
+        return found;
     }
 
     private static Optional<Acl> deciding(List<Rule> matching, Subject subject, Operation operation) {

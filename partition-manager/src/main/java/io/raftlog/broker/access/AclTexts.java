@@ -35,11 +35,7 @@ final class AclTexts {
 
     /** The arguments of {@code raftlog acl add} and {@code raftlog acl remove} for an ACL. */
     static String arguments(Acl acl) {
-        // A user whose own name begins like a principal keeps the prefix, because the command strips one.
-        String user =
-                acl.principal().startsWith(Acl.USER_PREFIX) && !acl.principal().startsWith(Acl.USER_PREFIX.repeat(2))
-                        ? acl.principal().substring(Acl.USER_PREFIX.length())
-                        : acl.principal();
+        String user = Acl.shortName(acl.principal());
         boolean prefixed = acl.patternType() == PatternType.PREFIXED;
         String name = acl.resourceName() + (prefixed ? Acl.WILDCARD : "");
         String options = (!prefixed && name.length() > 1 && name.endsWith(Acl.WILDCARD) ? " --literal" : "")

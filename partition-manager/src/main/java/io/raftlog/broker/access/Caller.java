@@ -1,6 +1,7 @@
 package io.raftlog.broker.access;
 
 import java.net.InetAddress;
+import java.util.Set;
 
 /**
  * The sender of a request, as its listener has authenticated it.
@@ -13,6 +14,7 @@ import java.net.InetAddress;
  * @param encrypted whether the connection uses TLS
  * @param superuser whether the login itself grants everything, as a certificate made from the cluster's file does
  * @param clientId chosen by the client, so it proves nothing; empty if the client sent none
+ * @param aliases more principals whose ACLs apply: the groups of a token, or the SPIFFE id of a certificate
  */
 public record Caller(
         String principal,
@@ -21,7 +23,8 @@ public record Caller(
         String listener,
         boolean encrypted,
         boolean superuser,
-        String clientId) {
+        String clientId,
+        Set<String> aliases) {
     /** What precedes a user's name in its principal. */
     public static final String USER_PREFIX = "User:";
     /** The principal of a caller that has not logged in. */
@@ -34,18 +37,23 @@ public record Caller(
 
     /** A caller that has not logged in. */
     public static Caller anonymous(InetAddress address, String connection, String listener, boolean encrypted) {
-        return new Caller(ANONYMOUS, address, connection, listener, encrypted, false, "");
+        return new Caller(ANONYMOUS, address, connection, listener, encrypted, false, "", Set.of());
     }
 
     /** Returns this connection's caller after a login. */
     public Caller loggedIn(String principal, boolean superuser) {
-        return new Caller(principal, address, connection, listener, encrypted, superuser, clientId);
+        return loggedIn(principal, superuser, Set.of());
+    }
+
+    public Caller loggedIn(String principal, boolean superuser, Set<String> aliases) {
+        return new Caller(
+                principal, address, connection, listener, encrypted, superuser, clientId, Set.copyOf(aliases));
     }
 
     public Caller withClientId(String id) {
         return id.equals(clientId)
                 ? this
-                : new Caller(principal, address, connection, listener, encrypted, superuser, id);
+                : new Caller(principal, address, connection, listener, encrypted, superuser, id, aliases);
     }
 
     public boolean isAnonymous() {

@@ -247,6 +247,13 @@ public final class NodeSecurity implements PeerSecurity {
         return keys.orElseThrow().identifyClient(chain);
     }
 
+    /** The user of another CA's certificate. A subject without a common name is the same for many SPIFFE workloads. */
+    public Optional<String> userOf(CertificateIdentity.External holder) {
+        return holder.spiffeId()
+                .filter(id -> !holder.hasCommonName())
+                .or(() -> config.tls().userOf(holder.subject()));
+    }
+
     /** See {@link NodeKeys#expiries}. Empty without keys. */
     public Map<Path, Instant> expiries() {
         return keys.map(NodeKeys::expiries).orElse(Map.of());

@@ -25,8 +25,12 @@ import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.SecurityProtos;
+import io.raftlog.protocol.v1.AlterUserRequest;
+import io.raftlog.protocol.v1.CreateUserRequest;
+import io.raftlog.protocol.v1.DeleteUserResponse;
 import io.raftlog.protocol.v1.NodeSecurityStatus;
 import io.raftlog.protocol.v1.ScramCredential.Mechanism;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -45,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Futures fail with a {@link RequestException}.
  */
 public final class SecurityHandler {
+    private static final SecureRandom RANDOM = new SecureRandom();
+
     private final MetadataAccess metadata;
     private final SecurityPeers peers;
     private final boolean hasKeys;
@@ -80,22 +86,34 @@ public final class SecurityHandler {
 
     /** Creates a user together with its ACLs, or nothing. */
     public CompletableFuture<Void> createUser(
-            Caller caller, String name, List<ScramCredential> credentials, List<Acl> acls, boolean dryRun) {
+            Caller caller, CreateUserRequest request, List<ScramCredential> credentials, List<Acl> acls) {
+        String name = request.getName();
         var create = ChangeAccess.CreateUser.newBuilder()
                 .setName(name)
                 .addAllCredentials(SecurityProtos.credentialsToProto(credentials))
-                .addAllAcls(SecurityProtos.aclsToProto(acls));
+                .addAllAcls(SecurityProtos.aclsToProto(acls))
+                .setExternal(request.getExternal())
+                .setCertificateTag(request.getCertificateTag() == 0 ? RANDOM.nextLong() : request.getCertificateTag());
         return change(
                 caller,
                 "CreateUser",
                 ChangeAccess.newBuilder().setCreateUser(create),
-                dryRun,
-                withAcls(List.of("created user " + name), acls, List.of()));
+                request.getDryRun(),
+                withAcls(
+                        List.of((request.getExternal() ? "created external user " : "created user ") + name),
+                        acls,
+                        List.of()));
     }
 
-    /** @param credentials replace all that the user has; if there are none, those stay */
-    public CompletableFuture<Void> alterUser(
-            Caller caller, String name, List<ScramCredential> credentials, boolean disconnect) {
+    /**
+     * Completes with the nodes that have not confirmed the change.
+     *
+     * @param credentials replace all that the user has; if there are none, those stay
+     */
+    public CompletableFuture<List<Integer>> alterUser(
+            Caller caller, AlterUserRequest request, List<ScramCredential> credentials) {
+        String name = request.getName();
+        boolean disconnect = request.getDisconnect() || request.getRevokeCertificates();
         var alter = ChangeAccess.AlterUser.newBuilder()
                 .setName(name)
                 .addAllCredentials(SecurityProtos.credentialsToProto(credentials))
@@ -104,10 +122,18 @@ public final class SecurityHandler {
         if (!credentials.isEmpty()) {
             effects.add("changed the password of user " + name);
         }
+        if (request.getRevokeCertificates()) {
+            alter.setCertificateTag(RANDOM.nextLong());
+            effects.add("revoked the certificates of user " + name);
+        }
+        if (request.hasExternal()) {
+            alter.setExternal(request.getExternal());
+            effects.add("set external=" + request.getExternal() + " for user " + name);
+        }
         if (disconnect) {
             effects.add("disconnected user " + name);
         }
-        return change(caller, "AlterUser", ChangeAccess.newBuilder().setAlterUser(alter), false, effects);
+        return commit(caller, "AlterUser", ChangeAccess.newBuilder().setAlterUser(alter), false, effects);
     }
 
     /** Changes single credentials. As in Kafka, the first one creates the user, and deleting the last one deletes it. */
@@ -115,6 +141,7 @@ public final class SecurityHandler {
             Caller caller, String name, List<ScramCredential> upsert, List<ScramMechanism> delete) {
         var alter = ChangeAccess.AlterCredentials.newBuilder()
                 .setName(name)
+                .setCertificateTag(RANDOM.nextLong())
                 .addAllUpsert(SecurityProtos.credentialsToProto(upsert));
         List<String> effects = new ArrayList<>();
         upsert.forEach(credential -> effects.add("set " + credential + " for user " + name));
@@ -130,17 +157,22 @@ public final class SecurityHandler {
                 effects);
     }
 
-    /** Deletes a user and its ACLs, except those that deny. Returns all ACLs that the user had. */
-    public CompletableFuture<List<Acl>> deleteUser(Caller caller, String name, boolean dryRun) {
+    /** Deletes a user and its ACLs, except those that deny. */
+    public CompletableFuture<DeleteUserResponse> deleteUser(Caller caller, String name, boolean dryRun) {
         List<Acl> acls = metadata.image().access().aclsOf(name);
         List<Acl> deleted = acls.stream().filter(acl -> !acl.denies()).toList();
-        return change(
+        return commit(
                         caller,
                         "DeleteUser",
                         ChangeAccess.newBuilder().setDeleteUser(name),
                         dryRun,
                         withAcls(List.of("deleted user " + name), List.of(), deleted))
-                .thenApply(done -> acls);
+                .thenApply(unconfirmed -> DeleteUserResponse.newBuilder()
+                        .addAllDeletedAcls(SecurityProtos.aclsToProto(deleted))
+                        .addAllKeptAcls(SecurityProtos.aclsToProto(
+                                acls.stream().filter(Acl::denies).toList()))
+                        .addAllUnconfirmedNodes(unconfirmed)
+                        .build());
     }
 
     /**
@@ -252,8 +284,17 @@ public final class SecurityHandler {
         return all;
     }
 
-    /** @param effects the lines for the audit log */
     private CompletableFuture<Void> change(
+            Caller caller, String request, ChangeAccess.Builder change, boolean dryRun, List<String> effects) {
+        return commit(caller, request, change, dryRun, effects).thenApply(unconfirmed -> null);
+    }
+
+    /**
+     * Completes with the nodes that have not confirmed the change.
+     *
+     * @param effects the lines for the audit log
+     */
+    private CompletableFuture<List<Integer>> commit(
             Caller caller, String request, ChangeAccess.Builder change, boolean dryRun, List<String> effects) {
         // The request may have been admitted in the mode open, just before the mode changed. So the mode is read first,
         // and then the permission is checked again.
@@ -271,7 +312,7 @@ public final class SecurityHandler {
             return new RequestException(invalid).toFuture();
         }
         if (dryRun) {
-            return metadata.change(command, true).thenApply(image -> null);
+            return metadata.change(command, true).thenApply(image -> List.of());
         }
         return metadata.change(command)
                 .whenComplete((image, failure) -> audit(caller, request, effects, failure))

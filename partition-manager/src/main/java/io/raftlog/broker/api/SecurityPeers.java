@@ -10,7 +10,9 @@ import io.raftlog.raft.PeerPort;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
@@ -57,19 +59,25 @@ public record SecurityPeers(
     /**
      * Completes when every living node has this image or a later one. It also completes if a node does not confirm in
      * time, because the change is committed and that node will get it.
+     *
+     * @return the nodes that are suspected or have not confirmed
      */
-    CompletableFuture<Void> awaitEverywhere(MetadataImage image) {
-        return CompletableFuture.allOf(image.nodes().keySet().stream()
-                .filter(node -> node != nodeId && !suspects.test(node))
-                .map(node -> port.call(node, AWAIT_METADATA, Int64Value.of(image.version()), CALL_TIMEOUT)
-                        .exceptionally(failure -> {
-                            LOG.warn(
-                                    "node {} has not confirmed a change of users, ACLs, quotas or the security mode: {}",
-                                    node,
-                                    String.valueOf(Futures.cause(failure)));
-                            return Empty.getDefaultInstance();
-                        }))
-                .toArray(CompletableFuture<?>[]::new));
+    CompletableFuture<List<Integer>> awaitEverywhere(MetadataImage image) {
+        Set<Integer> unconfirmed = new ConcurrentSkipListSet<>(image.nodes().keySet());
+        unconfirmed.remove(nodeId);
+        return CompletableFuture.allOf(unconfirmed.stream()
+                        .filter(node -> !suspects.test(node))
+                        .map(node -> port.call(node, AWAIT_METADATA, Int64Value.of(image.version()), CALL_TIMEOUT)
+                                .thenRun(() -> unconfirmed.remove(node))
+                                .exceptionally(failure -> {
+                                    LOG.warn(
+                                            "node {} has not confirmed a change of users, ACLs, quotas or the security mode: {}",
+                                            node,
+                                            String.valueOf(Futures.cause(failure)));
+                                    return null;
+                                }))
+                        .toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> List.copyOf(unconfirmed));
     }
 
     /** Returns the reports of the nodes that respond, in the order of their ids. */

@@ -18,18 +18,32 @@ import org.apache.kafka.common.config.ConfigException;
  * The settings for logins with OIDC tokens. No request can change them, because they make the node open URLs.
  *
  * <p>Immutable.
+ * @param groupsClaim empty to ignore groups
+ * @param scope empty if none is required
  *
  * @param jwksUrl empty to take it from the issuer's metadata
  * @param ca empty to trust the CAs of the system
  */
 public record OidcSettings(
-        String issuer, String audience, String userClaim, Optional<String> jwksUrl, Optional<Path> ca) {
+        String issuer,
+        List<String> audiences,
+        String audienceClaim,
+        String userClaim,
+        String groupsClaim,
+        String scope,
+        Optional<String> jwksUrl,
+        Optional<Path> ca) {
     private static final String ISSUER = "oidc.issuer";
     private static final String AUDIENCE = "oidc.audience";
     private static final String USER_CLAIM = "oidc.user.claim";
+    private static final String AUDIENCE_CLAIM = "oidc.audience.claim";
+    private static final String GROUPS_CLAIM = "oidc.groups.claim";
+    private static final String SCOPE = "oidc.scope";
     private static final String JWKS_URL = "oidc.jwks.url";
     private static final String CA = "oidc.ca";
     private static final String SUBJECT = "sub";
+    private static final String AUD = "aud";
+    private static final String GROUPS = "groups";
 
     /** Adds these settings to the node's other settings. */
     static void addTo(ConfigDef others) {
@@ -47,14 +61,29 @@ public record OidcSettings(
                         https,
                         MEDIUM,
                         "The OIDC issuer whose tokens are logins, exactly as in their claim iss. Tokens must be signed"
-                                + " with RS256 or ES256. The same on all nodes. Empty: no tokens are accepted.")
+                                + " with an RSA or EC key. The same on all nodes. Empty: no tokens are accepted.")
                 .define(
                         AUDIENCE,
                         STRING,
                         "",
                         MEDIUM,
                         "The value that a token's claim aud must have or include, so that tokens for other services"
-                                + " are refused. Required with oidc.issuer.")
+                                + " are refused. Several values are separated by commas. Required with oidc.issuer.")
+                .define(
+                        AUDIENCE_CLAIM,
+                        STRING,
+                        AUD,
+                        new ConfigDef.NonEmptyString(),
+                        LOW,
+                        "The claim that takes the place of aud. Amazon Cognito's access tokens need client_id.")
+                .define(
+                        GROUPS_CLAIM,
+                        STRING,
+                        GROUPS,
+                        LOW,
+                        "The claim with the user's groups, for rules that name Group:NAME. Dots lead into nested"
+                                + " objects, as in realm_access.roles. Empty: groups are ignored.")
+                .define(SCOPE, STRING, "", LOW, "A scope that a token's claim scope or scp must include. Empty: none.")
                 .define(
                         USER_CLAIM,
                         STRING,
@@ -95,8 +124,11 @@ public record OidcSettings(
         }
         return Optional.of(new OidcSettings(
                 issuer,
-                audience,
+                ConfigRules.split(audience),
+                settings.containsKey(AUDIENCE_CLAIM) ? TlsSettings.text(settings, AUDIENCE_CLAIM) : AUD,
                 settings.containsKey(USER_CLAIM) ? TlsSettings.text(settings, USER_CLAIM) : SUBJECT,
+                settings.containsKey(GROUPS_CLAIM) ? TlsSettings.text(settings, GROUPS_CLAIM) : GROUPS,
+                TlsSettings.text(settings, SCOPE),
                 Optional.of(TlsSettings.text(settings, JWKS_URL)).filter(url -> !url.isEmpty()),
                 TlsSettings.path(settings, CA)));
     }

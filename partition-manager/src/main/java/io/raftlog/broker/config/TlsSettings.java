@@ -6,12 +6,14 @@ import static org.apache.kafka.common.config.ConfigDef.Importance.MEDIUM;
 import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
 
 import io.raftlog.tls.TlsFiles;
+import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 
 /**
  * The settings for a node's keys and certificates.
@@ -21,8 +23,9 @@ import org.apache.kafka.common.config.ConfigDef;
  * @param off whether the operator has allowed a new node to begin open, with {@code security=off}
  * @param files empty if the node has no keys
  * @param extraHosts the names that the node's own certificate has besides its addresses
+ * @param principalRules Kafka's rules that map the subject of another CA's certificate to a user
  */
-public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> extraHosts) {
+public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> extraHosts, String principalRules) {
     public static final String SECURITY = "security";
     public static final String SECURITY_FILE = "security.file";
     private static final String RAFT_CERTIFICATE = "raft.tls.certificate";
@@ -31,6 +34,8 @@ public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> ex
     private static final String CERTIFICATE = "tls.certificate";
     private static final String KEY = "tls.key";
     private static final String CLIENT_CA = "tls.client.ca";
+    private static final String PRINCIPAL_RULES = "ssl.principal.mapping.rules";
+    private static final String DEFAULT_RULES = "DEFAULT";
     private static final String EXTRA_HOSTS = "tls.extra.hosts";
 
     /** Adds these settings to the node's other settings. */
@@ -80,8 +85,16 @@ public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> ex
                         STRING,
                         "",
                         MEDIUM,
-                        "PEM file with the CAs that certify users, besides the one in security.file. The common name"
-                                + " of a certificate is the user. The CAs of the system are never trusted.")
+                        "PEM file with the CAs that certify users, besides the one in security.file. The user is the"
+                                + " certificate's subject, as in Kafka, or its SPIFFE id if it has no common name. The"
+                                + " CAs of the system are never trusted.")
+                .define(
+                        PRINCIPAL_RULES,
+                        STRING,
+                        DEFAULT_RULES,
+                        MEDIUM,
+                        "Kafka's rules that map the subject of a certificate from tls.client.ca to a user (KIP-371)."
+                                + " DEFAULT takes the whole subject. The same on all nodes.")
                 .define(
                         EXTRA_HOSTS,
                         STRING,
@@ -110,7 +123,29 @@ public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> ex
         return new TlsSettings(
                 text(settings, SECURITY).equals("off"),
                 hasKeys ? Optional.of(new TlsFiles(authority, raft, raftCa, server, clientCa)) : Optional.empty(),
-                ConfigRules.split(text(settings, EXTRA_HOSTS)));
+                ConfigRules.split(text(settings, EXTRA_HOSTS)),
+                principalRules(settings));
+    }
+
+    private static String principalRules(Map<String, ConfigSource.Setting> settings) throws NodeStartException {
+        String rules = settings.containsKey(PRINCIPAL_RULES) ? text(settings, PRINCIPAL_RULES) : DEFAULT_RULES;
+        try {
+            SslPrincipalMapper.fromRules(rules);
+            return rules;
+        } catch (IllegalArgumentException e) {
+            throw broken(
+                    place(settings, PRINCIPAL_RULES) + PRINCIPAL_RULES + ": " + e.getMessage(),
+                    "set " + PRINCIPAL_RULES + " to rules such as RULE:^CN=([^,]+).*$/$1/,DEFAULT");
+        }
+    }
+
+    /** Maps the subject of a certificate to a user; empty if no rule matches. */
+    public Optional<String> userOf(String subject) {
+        try {
+            return Optional.of(SslPrincipalMapper.fromRules(principalRules).getName(subject));
+        } catch (IOException | IllegalArgumentException noRuleApplies) {
+            return Optional.empty();
+        }
     }
 
     private static Optional<TlsFiles.Pair> pair(

@@ -52,7 +52,15 @@ final class IssuerKeys {
     /** Returns the keys, after a fetch if the key is unknown and a fetch is allowed. Never fails. */
     CompletableFuture<Fetched> including(@Nullable String keyId) {
         Fetched known = latest;
-        return known.has(keyId) ? CompletableFuture.completedFuture(known) : fetchIfOlderThan(MIN_FETCH_INTERVAL);
+        return known.has(keyId) ? CompletableFuture.completedFuture(known) : fetchForUnknownKey();
+    }
+
+    /** A fetch that is not allowed counts as failed, because the issuer may have published the key since the last one. */
+    private synchronized CompletableFuture<Fetched> fetchForUnknownKey() {
+        return fetch.isDone() && nanoTime.getAsLong() - fetchedAtNanos < MIN_FETCH_INTERVAL.toNanos()
+                ? CompletableFuture.completedFuture(
+                        new Fetched(latest.keys(), Optional.of("too soon after the last fetch")))
+                : fetchIfOlderThan(MIN_FETCH_INTERVAL);
     }
 
     /** Starts a fetch if the keys are old, or if the last fetch has failed. */

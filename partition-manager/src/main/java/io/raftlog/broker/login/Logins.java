@@ -68,8 +68,10 @@ public final class Logins implements AutoCloseable {
         CURRENT,
         /** The copy may lack the latest changes, so a password that it does not know may still be right. */
         BEHIND,
-        /** The copy is not loaded, or is so old that it may have deleted users. Only the admin can log in. */
-        UNUSABLE
+        /** The node is starting or stopping. Only the admin can log in. */
+        UNUSABLE,
+        /** The copy is so old that it may have deleted users. Only the admin can log in, or stay. */
+        EXPIRED
     }
 
     /**
@@ -83,10 +85,34 @@ public final class Logins implements AutoCloseable {
      * Whom a credential names.
      *
      * @param stored the user at the time of the check; a token or a certificate needs none
+     * @param external whether the OIDC issuer or another CA has chosen the name
+     * @param aliases see {@link Caller#aliases}
      */
-    private record Identity(String name, boolean superuser, Optional<User> stored, Optional<Instant> expiry) {
+    private record Identity(
+            String name,
+            boolean superuser,
+            Optional<User> stored,
+            Optional<Instant> expiry,
+            boolean external,
+            Set<String> aliases) {
+        static final Identity ANONYMOUS = new Identity("", false, Optional.empty(), Optional.empty(), false, Set.of());
+
         static Identity of(AccessImage access, String name, Optional<Instant> expiry) {
-            return new Identity(name, false, access.user(name), expiry);
+            return new Identity(name, false, access.user(name), expiry, false, Set.of());
+        }
+
+        static Identity external(AccessImage access, String name, Instant expiry, Set<String> aliases) {
+            var identity = new Identity(name, false, access.user(name), Optional.of(expiry), true, aliases);
+            if (identity.collidesIn(access)) {
+                throw new RejectedLogin(Rejection.NOT_EXTERNAL, name);
+            }
+            return identity;
+        }
+
+        /** Whether this identity would inherit the rules of a user that merely has the same name. */
+        boolean collidesIn(AccessImage access) {
+            return external
+                    && access.user(name).filter(user -> !user.external()).isPresent();
         }
     }
 
@@ -109,6 +135,9 @@ public final class Logins implements AutoCloseable {
     private final Optional<Tokens> tokens;
     private final ThrottledLog log = new ThrottledLog(LOG::warn, System::nanoTime);
     private final Set<Session> sessions = ConcurrentHashMap.newKeySet();
+
+    /** Whether the last {@link #maintain} found the copy {@link Freshness#EXPIRED}. Requests read this instead. */
+    private volatile boolean copyExpired;
 
     /** @param clock the machine's time, by which tokens and certificates expire */
     public Logins(
@@ -136,9 +165,7 @@ public final class Logins implements AutoCloseable {
 
     /** Whether anybody might log in. It is false only if the node has no keys, and knows that there are no users. */
     public boolean isInUse() {
-        return security.hasKeys()
-                || freshness.get() == Freshness.UNUSABLE
-                || !access.get().users().isEmpty();
+        return security.hasKeys() || !isCopyUsable() || !access.get().users().isEmpty();
     }
 
     public boolean acceptsTokens() {
@@ -170,7 +197,7 @@ public final class Logins implements AutoCloseable {
                     if (!actAs.isEmpty() && !actAs.equals(claims.user())) {
                         throw new RejectedLogin(Rejection.OTHER_IDENTITY, "");
                     }
-                    return new Verified(Identity.of(image, claims.user(), Optional.of(claims.expiry())), "");
+                    return new Verified(Identity.external(image, claims.user(), claims.expiry(), claims.groups()), "");
                 });
         return login(stranger, "", TOKEN, check, (session, proof) -> session);
     }
@@ -218,7 +245,7 @@ public final class Logins implements AutoCloseable {
             if (requiresTls()) {
                 throw new RejectedLogin(Rejection.NO_LOGIN, "");
             }
-            return CompletableFuture.completedFuture(open(stranger, Optional.empty(), Optional.empty(), () -> true));
+            return CompletableFuture.completedFuture(track(stranger, Identity.ANONYMOUS, () -> true));
         } catch (RejectedLogin | RequestException e) {
             return failed(stranger, "", chain.isEmpty() ? NONE : CERTIFICATE, e).toFuture();
         }
@@ -232,16 +259,40 @@ public final class Logins implements AutoCloseable {
         }
         CertificateIdentity identity = security.identify(chain);
         if (identity instanceof CertificateIdentity.Admin) {
-            return new Identity(ADMIN, true, Optional.empty(), Optional.of(expiry));
+            return new Identity(ADMIN, true, Optional.empty(), Optional.of(expiry), false, Set.of());
         }
         if (identity instanceof CertificateIdentity.User user
                 && AccessRules.checkUserName(user.name()).isEmpty()) {
             requireUsableCopy();
-            return Identity.of(access.get(), user.name(), Optional.of(expiry));
+            return requireUnrevoked(user, Identity.of(access.get(), user.name(), Optional.of(expiry)));
+        }
+        if (identity instanceof CertificateIdentity.External holder) {
+            String name = security.userOf(holder)
+                    .filter(mapped -> AccessRules.checkUserName(mapped).isEmpty())
+                    .orElseThrow(() -> new RejectedLogin(
+                            Rejection.INVALID_CERTIFICATE,
+                            "ssl.principal.mapping.rules gives no valid name for " + holder.subject()));
+            requireUsableCopy();
+            Set<String> aliases =
+                    holder.spiffeId().map(id -> Set.of(Caller.USER_PREFIX + id)).orElse(Set.of());
+            return Identity.external(access.get(), name, expiry, aliases);
         }
         throw new RejectedLogin(
                 Rejection.INVALID_CERTIFICATE,
                 identity instanceof CertificateIdentity.None none ? none.reason() : "its name is not allowed");
+    }
+
+    private Identity requireUnrevoked(CertificateIdentity.User certified, Identity identity) {
+        if (certified.tag().isEmpty()
+                || identity.stored()
+                        .filter(user -> user.certificateTag() == certified.tag().getAsLong())
+                        .isPresent()) {
+            return identity;
+        }
+        // The certificate may be newer than this node's copy of its user.
+        throw freshness.get() == Freshness.CURRENT
+                ? new RejectedLogin(Rejection.REVOKED_CERTIFICATE, certified.name())
+                : staleCopy();
     }
 
     /**
@@ -278,8 +329,13 @@ public final class Logins implements AutoCloseable {
         return result;
     }
 
+    private boolean isCopyUsable() {
+        Freshness now = freshness.get();
+        return now == Freshness.CURRENT || now == Freshness.BEHIND;
+    }
+
     private void requireUsableCopy() {
-        if (freshness.get() == Freshness.UNUSABLE) {
+        if (!isCopyUsable()) {
             throw staleCopy();
         }
     }
@@ -337,25 +393,29 @@ public final class Logins implements AutoCloseable {
     }
 
     private void warn(Caller client, String user, Rejection rejection, String detail) {
-        log.log(rejection, List.of(client.address(), user), () -> rejection.logLine(client, user, detail));
+        // A token is invalid for one of a few fixed reasons, and the operator must see each.
+        log.log(
+                rejection == Rejection.INVALID_TOKEN ? detail : rejection,
+                List.of(client.address(), user),
+                () -> rejection.logLine(client, user, detail));
     }
 
     /** @param isCaTrusted whether the CA of the login's certificate is still trusted, if it has one */
     private Session open(Caller stranger, Identity identity, BooleanSupplier isCaTrusted) {
-        Caller caller = stranger.loggedIn(Caller.USER_PREFIX + identity.name(), identity.superuser());
-        return open(caller, identity.stored().map(User::sessionEpoch), identity.expiry(), isCaTrusted);
+        Caller caller =
+                stranger.loggedIn(Caller.USER_PREFIX + identity.name(), identity.superuser(), identity.aliases());
+        return track(caller, identity, isCaTrusted);
     }
 
-    private Session open(
-            Caller caller, Optional<Long> sessionEpoch, Optional<Instant> expiry, BooleanSupplier isCaTrusted) {
+    private Session track(Caller caller, Identity identity, BooleanSupplier isCaTrusted) {
         // A token or certificate needs no stored user. If one is created later, its deletion must end the session too.
-        var epoch = new AtomicReference<>(sessionEpoch);
+        var epoch = new AtomicReference<>(identity.stored().map(User::sessionEpoch));
         Supplier<Optional<String>> whyInvalid =
-                () -> whyInvalid(caller, epoch.updateAndGet(known -> known.or(() -> sessionEpochOf(caller))), expiry)
+                () -> whyInvalid(caller, epoch.updateAndGet(known -> known.or(() -> sessionEpochOf(caller))), identity)
                         .or(() -> isCaTrusted.getAsBoolean()
                                 ? Optional.empty()
                                 : Optional.of("the CA of its certificate was removed"));
-        var session = new Session(caller, expiry, whyInvalid, sessions::remove);
+        var session = new Session(caller, identity.expiry(), whyInvalid, sessions::remove);
         sessions.add(session);
         return session;
     }
@@ -366,12 +426,19 @@ public final class Logins implements AutoCloseable {
                 : access.get().user(caller.user()).map(User::sessionEpoch);
     }
 
-    private Optional<String> whyInvalid(Caller caller, Optional<Long> sessionEpoch, Optional<Instant> expiry) {
+    private Optional<String> whyInvalid(Caller caller, Optional<Long> sessionEpoch, Identity identity) {
+        Optional<Instant> expiry = identity.expiry();
         if (expiry.isPresent() && !clock.instant().isBefore(expiry.get())) {
             return Optional.of("its token or certificate has expired");
         }
         if (sessionEpoch.isPresent() && !sessionEpochOf(caller).equals(sessionEpoch)) {
             return Optional.of("its user was deleted or disconnected");
+        }
+        if (identity.collidesIn(access.get())) {
+            return Optional.of("its name belongs to a user that is not external");
+        }
+        if (copyExpired && requiresTls() && !caller.superuser()) {
+            return Optional.of("the node's copy of the users is too old");
         }
         return requiresTls() && (caller.isAnonymous() || !caller.encrypted())
                 ? Optional.of("the cluster now requires TLS and a login")
@@ -385,6 +452,7 @@ public final class Logins implements AutoCloseable {
 
     /** Ends the sessions that no longer hold, and refreshes the caches. Returns the delay until the next call. */
     public Duration maintain() {
+        copyExpired = freshness.get() == Freshness.EXPIRED;
         for (Session session : sessions) {
             Caller caller = session.caller();
             session.endIfInvalid().ifPresent(reason -> warn(caller, caller.user(), Rejection.SESSION_ENDED, reason));

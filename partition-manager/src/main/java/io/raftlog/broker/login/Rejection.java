@@ -22,6 +22,16 @@ public enum Rejection {
             "its certificate names no user", AUTHENTICATION_FAILED, "the certificate names no user", Hidden.SEE_LOG),
     EXPIRED_CERTIFICATE(
             "expired certificate", AUTHENTICATION_FAILED, "the certificate has expired", "get a new certificate"),
+    REVOKED_CERTIFICATE(
+            "revoked certificate",
+            AUTHENTICATION_FAILED,
+            "the certificate was revoked, or its user was deleted",
+            "get a new certificate: raftlog user certificate NAME"),
+    NOT_EXTERNAL(
+            "its token or certificate names a user of the cluster, which is not external",
+            AUTHENTICATION_FAILED,
+            "this name does not accept this kind of login",
+            "if both are the same, an admin can run: raftlog user alter NAME --external true"),
     NO_LOGIN(
             "it has not logged in, and the cluster requires a login",
             ErrorCode.UNAUTHENTICATED,

@@ -3,14 +3,19 @@ package io.raftlog.broker.login;
 import io.raftlog.broker.config.OidcSettings;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.access.AccessRules;
+import io.raftlog.model.Acl;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jose4j.jwa.AlgorithmConstraints.ConstraintType;
-import org.jose4j.jws.AlgorithmIdentifiers;
 import org.jose4j.jws.JsonWebSignature;
 import org.jose4j.jwt.JwtClaims;
 import org.jose4j.jwt.MalformedClaimException;
@@ -37,8 +42,16 @@ final class Tokens {
     /** A new token is accepted although the issuer's clock is ahead by this much. Its expiry has no such tolerance. */
     private static final int CLOCK_SKEW_SECONDS = 60;
 
-    /** Whom a valid token names, and until when. */
-    record Claims(String user, Instant expiry) {}
+    /** The asymmetric algorithms of RFC 7518. With a symmetric one, anybody could sign with a published key. */
+    private static final List<String> ALGORITHMS =
+            List.of("RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512");
+
+    /**
+     * Whom a valid token names, and until when.
+     *
+     * @param groups as principals
+     */
+    record Claims(String user, Set<String> groups, Instant expiry) {}
 
     private final OidcSettings settings;
     private final IssuerKeys keys;
@@ -84,9 +97,8 @@ final class Tokens {
             var signature = new JsonWebSignature();
             signature.setCompactSerialization(token);
             String algorithm = signature.getAlgorithmHeaderValue();
-            if (!AlgorithmIdentifiers.RSA_USING_SHA256.equals(algorithm)
-                    && !AlgorithmIdentifiers.ECDSA_USING_P256_CURVE_AND_SHA256.equals(algorithm)) {
-                throw invalid("it is not signed with RS256 or ES256");
+            if (algorithm == null || !ALGORITHMS.contains(algorithm)) {
+                throw invalid("it is not signed with an RSA or EC key");
             }
             return signature.getKeyIdHeaderValue();
         } catch (JoseException | ClassCastException | IllegalArgumentException e) {
@@ -100,13 +112,10 @@ final class Tokens {
         resolver.setDisambiguateWithVerifySignature(true);
         try {
             JwtClaims claims = new JwtConsumerBuilder()
-                    .setJwsAlgorithmConstraints(
-                            ConstraintType.PERMIT,
-                            AlgorithmIdentifiers.RSA_USING_SHA256,
-                            AlgorithmIdentifiers.ECDSA_USING_P256_CURVE_AND_SHA256)
+                    .setJwsAlgorithmConstraints(ConstraintType.PERMIT, ALGORITHMS.toArray(String[]::new))
                     .setVerificationKeyResolver(resolver)
                     .setExpectedIssuer(settings.issuer())
-                    .setExpectedAudience(true, settings.audience())
+                    .setSkipDefaultAudienceValidation()
                     .setRequireExpirationTime()
                     .setEvaluationTime(NumericDate.fromMilliseconds(now.toEpochMilli()))
                     .setAllowedClockSkewInSeconds(CLOCK_SKEW_SECONDS)
@@ -116,11 +125,12 @@ final class Tokens {
             if (!now.isBefore(expiry)) {
                 throw new RejectedLogin(Rejection.EXPIRED_TOKEN, "");
             }
+            requireIntendedForCluster(claims.getClaimsMap());
             String user = claims.getStringClaimValue(settings.userClaim());
             if (user == null || AccessRules.checkUserName(user).isPresent()) {
                 throw invalid("its claim " + settings.userClaim() + " is no user name (oidc.user.claim)");
             }
-            return new Claims(user, expiry);
+            return new Claims(user, groups(claims.getClaimsMap()), expiry);
         } catch (MalformedClaimException e) {
             throw invalid("a claim has the wrong type");
         } catch (InvalidJwtException e) {
@@ -128,12 +138,43 @@ final class Tokens {
         }
     }
 
+    private void requireIntendedForCluster(Map<String, ?> claims) {
+        if (values(claims, settings.audienceClaim()).noneMatch(settings.audiences()::contains)) {
+            throw invalid("its claim " + settings.audienceClaim() + " has none of " + settings.audiences()
+                    + " (oidc.audience)");
+        }
+        Stream<String> scopes = Stream.of("scope", "scp")
+                .flatMap(name -> values(claims, name))
+                .flatMap(list -> Stream.of(list.split(" ")));
+        if (!settings.scope().isEmpty() && scopes.noneMatch(settings.scope()::equals)) {
+            throw invalid("it lacks the scope " + settings.scope() + " (oidc.scope)");
+        }
+    }
+
+    private Set<String> groups(Map<String, ?> claims) {
+        // Entra replaces a long list with a reference (OpenID Connect Core, 5.6.2). Rules that deny would not apply.
+        if (claims.get("_claim_names") instanceof Map<?, ?> omitted && omitted.containsKey(settings.groupsClaim())) {
+            throw invalid("the issuer has left out its groups; have it send fewer, or change oidc.groups.claim");
+        }
+        return values(claims, settings.groupsClaim())
+                .map(group -> Acl.GROUP_PREFIX + group)
+                .collect(Collectors.toSet());
+    }
+
+    /** The texts of a claim that is one text or a list. Dots lead into nested objects, unless a claim has the whole name. */
+    private static Stream<String> values(Map<?, ?> claims, String name) {
+        Object value = claims.get(name);
+        String[] path = name.split("\\.", 2);
+        if (value == null && path.length == 2 && claims.get(path[0]) instanceof Map<?, ?> nested) {
+            return values(nested, path[1]);
+        }
+        Stream<?> all = value instanceof List<?> list ? list.stream() : Stream.ofNullable(value);
+        return all.filter(String.class::isInstance).map(String.class::cast);
+    }
+
     private String describe(InvalidJwtException e) {
         if (e.hasErrorCode(ErrorCodes.ISSUER_INVALID) || e.hasErrorCode(ErrorCodes.ISSUER_MISSING)) {
             return "its issuer is not " + settings.issuer() + " (oidc.issuer)";
-        }
-        if (e.hasErrorCode(ErrorCodes.AUDIENCE_INVALID) || e.hasErrorCode(ErrorCodes.AUDIENCE_MISSING)) {
-            return "its audience is not " + settings.audience() + " (oidc.audience)";
         }
         if (e.hasErrorCode(ErrorCodes.EXPIRATION_MISSING)) {
             return "it has no expiry";

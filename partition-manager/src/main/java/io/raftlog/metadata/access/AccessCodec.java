@@ -63,7 +63,9 @@ public final class AccessCodec {
             snapshot.addUsers(SnapshotAccess.User.newBuilder()
                     .setName(user.name())
                     .addAllCredentials(SecurityProtos.credentialsToProto(user.credentials()))
-                    .setSessionEpoch(user.sessionEpoch()));
+                    .setSessionEpoch(user.sessionEpoch())
+                    .setExternal(user.external())
+                    .setCertificateTag(user.certificateTag()));
         }
         image.quotas().values().forEach(quota -> snapshot.addQuotas(SecurityProtos.toProto(quota)));
         image.unconfirmed().quotas().forEach(entity -> snapshot.addUnconfirmedQuotas(SecurityProtos.toProto(entity)));
@@ -79,7 +81,9 @@ public final class AccessCodec {
                     new User(
                             user.getName(),
                             SecurityProtos.credentialsFromProto(user.getCredentialsList()),
-                            user.getSessionEpoch()));
+                            user.getSessionEpoch(),
+                            user.getExternal(),
+                            user.getCertificateTag()));
         }
         var quotas = new TreeMap<QuotaEntity, Quota>();
         snapshot.getQuotasList().stream()

@@ -123,7 +123,12 @@ public final class AccessDraft {
                     "user \"" + name + "\" exists already",
                     "to change its password: " + ShellCommand.of("user password", name)));
         }
-        put(new User(name, SecurityProtos.credentialsFromProto(change.getCredentialsList()), version));
+        put(new User(
+                name,
+                SecurityProtos.credentialsFromProto(change.getCredentialsList()),
+                version,
+                change.getExternal(),
+                change.getCertificateTag()));
         SecurityProtos.aclsFromProto(change.getAclsList()).forEach(this::add);
         return Optional.empty();
     }
@@ -138,14 +143,16 @@ public final class AccessDraft {
                 change.getCredentialsCount() == 0
                         ? user.credentials()
                         : SecurityProtos.credentialsFromProto(change.getCredentialsList()),
-                change.getDisconnect() ? version : user.sessionEpoch()));
+                change.getDisconnect() ? version : user.sessionEpoch(),
+                change.hasExternal() ? change.getExternal() : user.external(),
+                change.hasCertificateTag() ? change.getCertificateTag() : user.certificateTag()));
         return Optional.empty();
     }
 
     /** As in Kafka, the ACLs of a user stay when its last credential is deleted. */
     private Optional<Refusal> alterCredentials(ChangeAccess.AlterCredentials change) {
         String name = change.getName();
-        User user = users.getOrDefault(name, new User(name, List.of(), version));
+        User user = users.getOrDefault(name, new User(name, List.of(), version, false, change.getCertificateTag()));
         List<ScramCredential> credentials = new ArrayList<>(user.credentials());
         for (ScramMechanism mechanism : AccessCodec.deletedMechanisms(change)) {
             if (!credentials.removeIf(credential -> credential.mechanism() == mechanism)) {
@@ -160,7 +167,7 @@ public final class AccessDraft {
         if (credentials.isEmpty()) {
             remove(name);
         } else {
-            put(new User(name, credentials, user.sessionEpoch()));
+            put(new User(name, credentials, user.sessionEpoch(), user.external(), user.certificateTag()));
         }
         return Optional.empty();
     }

@@ -131,7 +131,7 @@ class ScramChallengeTest {
         return new AccessImage(
                 1,
                 empty.mode(),
-                new TreeMap<>(Map.of("user", new User("user", List.of(credential), 1))),
+                new TreeMap<>(Map.of("user", new User("user", List.of(credential), 1, false, 0))),
                 empty.acls(),
                 empty.quotas(),
                 empty.unconfirmed(),

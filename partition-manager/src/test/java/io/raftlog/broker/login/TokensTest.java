@@ -12,7 +12,9 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jose4j.jwa.AlgorithmConstraints;
@@ -28,6 +30,8 @@ import org.jose4j.lang.JoseException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Slow("generates an RSA key")
 class TokensTest {
@@ -41,10 +45,7 @@ class TokensTest {
     private boolean reachable = true;
     private int fetches;
     private long nowNanos;
-    private final Tokens tokens = new Tokens(
-            new OidcSettings(ISSUER, "raftlog", "sub", Optional.empty(), Optional.empty()),
-            new IssuerKeys(this::fetch, Runnable::run, () -> nowNanos),
-            () -> NOW);
+    private Tokens tokens = tokens("aud", "groups", "");
 
     @BeforeAll
     static void generateKeys() throws JoseException {
@@ -61,7 +62,7 @@ class TokensTest {
 
     @Test
     void aValidTokenNamesItsUserAndItsExpiry() throws Exception {
-        assertThat(verify(token(claims -> {}))).isEqualTo(new Tokens.Claims("shop", NOW.plusSeconds(60)));
+        assertThat(verify(token(claims -> {}))).isEqualTo(new Tokens.Claims("shop", Set.of(), NOW.plusSeconds(60)));
         assertThat(verify(token(claims -> claims.setAudience("other", "raftlog")))
                         .user())
                 .isEqualTo("shop");
@@ -103,8 +104,8 @@ class TokensTest {
         String[] shop = token(claims -> {}).getCompactSerialization().split("\\.", -1);
         String admin = token(claims -> claims.setSubject("admin")).getEncodedPayload();
 
-        assertRejected(unsigned, "RS256 or ES256");
-        assertRejected(onThePublicKey, "RS256 or ES256");
+        assertRejected(unsigned, "RSA or EC key");
+        assertRejected(onThePublicKey, "RSA or EC key");
         assertRejected(shop[0] + "." + admin + "." + shop[2], "signature");
         assertRejected(shop[0] + "." + admin + ".", "signature");
     }
@@ -123,7 +124,7 @@ class TokensTest {
         verify(token(claims -> {}));
         published = List.of(rsa, ec);
 
-        assertRejected(withTheOtherKey(), "no key with its id");
+        assertThatThrownBy(() -> verify(withTheOtherKey())).hasCauseInstanceOf(RequestException.class);
         assertThat(fetches).isEqualTo(1);
         nowNanos += IssuerKeys.MIN_FETCH_INTERVAL.toNanos();
         assertThat(verify(withTheOtherKey()).user()).isEqualTo("shop");
@@ -136,6 +137,8 @@ class TokensTest {
         nowNanos += IssuerKeys.MAX_AGE.toNanos();
 
         tokens.keys().refresh();
+        assertThatThrownBy(() -> verify(token(claims -> {}))).hasCauseInstanceOf(RequestException.class);
+        nowNanos += IssuerKeys.MIN_FETCH_INTERVAL.toNanos();
 
         assertRejected(token(claims -> {}), "no key with its id");
     }
@@ -148,6 +151,50 @@ class TokensTest {
 
         assertThatThrownBy(() -> verify(withTheOtherKey())).hasCauseInstanceOf(RequestException.class);
         assertThat(verify(token(claims -> {})).user()).isEqualTo("shop");
+    }
+
+    /** The rows have the claims of Keycloak, Entra, Okta, Cognito and Auth0. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            PS256 | aud       | realm_access.roles | {"aud":["account","raftlog"],"scope":"email log","realm_access":{"roles":["hr"]}}
+            RS256 | aud       | roles              | {"aud":"raftlog","scp":"log","roles":["hr"]}
+            RS512 | aud       | groups             | {"aud":"raftlog","scp":["log"],"groups":"hr"}
+            RS256 | client_id | cognito:groups     | {"client_id":"raftlog","scope":"log","cognito:groups":["hr"]}
+            RS256 | aud       | https://a.test/in  | {"aud":"raftlog","scope":"log","https://a.test/in":["hr"]}
+            """)
+    void theAudienceTheScopeAndTheGroupsAreFoundInEachShape(
+            String algorithm, String audience, String groups, String json) throws Exception {
+        Map<String, Object> shape = JwtClaims.parse(json).getClaimsMap();
+        JsonWebSignature token = token(claims -> {
+            claims.unsetClaim("aud");
+            shape.forEach(claims::setClaim);
+        });
+        token.setAlgorithmHeaderValue(algorithm);
+
+        tokens = tokens(audience, groups, "log");
+        assertThat(verify(token).groups()).containsExactly("Group:hr");
+        tokens = tokens(audience, groups, "lo");
+        assertRejected(token, "oidc.scope");
+    }
+
+    @Test
+    void aTokenWhoseGroupsAreLeftOutIsRejected() throws Exception {
+        assertRejected(token(claims -> claims.setClaim("_claim_names", Map.of("groups", "src1"))), "oidc.groups.claim");
+    }
+
+    private Tokens tokens(String audienceClaim, String groupsClaim, String scope) {
+        return new Tokens(
+                new OidcSettings(
+                        ISSUER,
+                        List.of("raftlog"),
+                        audienceClaim,
+                        "sub",
+                        groupsClaim,
+                        scope,
+                        Optional.empty(),
+                        Optional.empty()),
+                new IssuerKeys(this::fetch, Runnable::run, () -> nowNanos),
+                () -> NOW);
     }
 
     private List<JsonWebKey> fetch() throws IOException {

@@ -39,6 +39,16 @@ public interface Security {
     /** Replaces a user's password, and ends the user's sessions on all nodes. */
     CompletableFuture<Void> setPasswordAndDisconnect(String name, String password);
 
+    /**
+     * Makes all certificates invalid that the cluster's CA has issued to a user, and ends the user's sessions.
+     *
+     * @return the nodes that have not confirmed that; each may accept the certificates for another minute
+     */
+    CompletableFuture<List<Integer>> revokeCertificates(String name);
+
+    /** Changes whether a user is {@linkplain User#external external}. */
+    CompletableFuture<Void> setExternal(String name, boolean external);
+
     /** Deletes a user with the ACLs that allow it something, and ends its sessions. */
     CompletableFuture<DeletedUser> deleteUser(String name, ChangeMode mode);
 
@@ -62,6 +72,7 @@ public interface Security {
 
     /**
      * Tells whether a user has a permission in the mode {@link SecurityMode#ENFORCE}, and why.
+     * @param user a user's name, or a principal; see {@link Acl#principalOf}
      *
      * @param host the IP address from which the user calls; if empty, only ACLs for every host apply
      */

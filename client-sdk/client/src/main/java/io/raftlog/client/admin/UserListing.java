@@ -9,8 +9,10 @@ import java.util.List;
  * <p>Immutable.
  *
  * @param mechanisms the mechanisms for which the user has a password
+ * @param external whether tokens and the certificates of other CAs may log in under this name
+ * @param certificateTag a random number that the user's valid certificates have
  */
-public record UserListing(String name, List<ScramMechanism> mechanisms) {
+public record UserListing(String name, List<ScramMechanism> mechanisms, boolean external, long certificateTag) {
     public UserListing {
         mechanisms = List.copyOf(mechanisms);
     }

@@ -12,8 +12,7 @@ import java.util.stream.Collectors;
 
 /**
  * Detects from missing heartbeats that this node has lost contact with the majority of the metadata group. Such a node
- * cannot know whether its metadata is up to date. The result affects new logins, but neither requests nor
- * elections.
+ * cannot know whether its metadata is up to date. The result affects logins and sessions, but not elections.
  *
  * <p>Thread-safe.
  *

@@ -24,7 +24,6 @@ import io.raftlog.protocol.v1.AlterUserResponse;
 import io.raftlog.protocol.v1.CheckAccessRequest;
 import io.raftlog.protocol.v1.CheckAccessResponse;
 import io.raftlog.protocol.v1.CreateUserResponse;
-import io.raftlog.protocol.v1.DeleteUserResponse;
 import io.raftlog.protocol.v1.ListAclsResponse;
 import io.raftlog.protocol.v1.ListQuotasResponse;
 import io.raftlog.protocol.v1.ListUsersResponse;
@@ -79,25 +78,24 @@ final class SecurityService {
                 request -> List.of(ALTER.security()),
                 (caller, request) -> security.createUser(
                                 caller,
-                                request.getName(),
+                                request,
                                 valid(() -> SecurityProtos.credentialsFromProto(request.getCredentialsList())),
-                                valid(() -> SecurityProtos.aclsFromProto(request.getAclsList())),
-                                request.getDryRun())
+                                valid(() -> SecurityProtos.aclsFromProto(request.getAclsList())))
                         .thenApply(done -> CreateUserResponse.getDefaultInstance()));
         endpoints.unary(
                 SecurityGrpc.getAlterUserMethod(),
                 request -> List.of(ALTER.security()),
                 (caller, request) -> security.alterUser(
                                 caller,
-                                request.getName(),
-                                valid(() -> SecurityProtos.credentialsFromProto(request.getCredentialsList())),
-                                request.getDisconnect())
-                        .thenApply(done -> AlterUserResponse.getDefaultInstance()));
+                                request,
+                                valid(() -> SecurityProtos.credentialsFromProto(request.getCredentialsList())))
+                        .thenApply(unconfirmed -> AlterUserResponse.newBuilder()
+                                .addAllUnconfirmedNodes(unconfirmed)
+                                .build()));
         endpoints.unary(
                 SecurityGrpc.getDeleteUserMethod(),
                 request -> List.of(ALTER.security()),
-                (caller, request) -> security.deleteUser(caller, request.getName(), request.getDryRun())
-                        .thenApply(SecurityService::deleted));
+                (caller, request) -> security.deleteUser(caller, request.getName(), request.getDryRun()));
         endpoints.bulk(
                 SecurityGrpc.getListUsersMethod(),
                 request -> List.of(request.getWithKeys() ? ALTER.security() : DESCRIBE.cluster()),
@@ -142,22 +140,13 @@ final class SecurityService {
         };
     }
 
-    private static DeleteUserResponse deleted(List<Acl> acls) {
-        var response = DeleteUserResponse.newBuilder();
-        for (Acl acl : acls) {
-            if (acl.denies()) {
-                response.addKeptAcls(SecurityProtos.toProto(acl));
-            } else {
-                response.addDeletedAcls(SecurityProtos.toProto(acl));
-            }
-        }
-        return response.build();
-    }
-
     private static ListUsersResponse users(AccessImage access, boolean withKeys) {
         var response = ListUsersResponse.newBuilder();
         for (User user : access.users().values()) {
-            UserInfo.Builder info = response.addUsersBuilder().setName(user.name());
+            UserInfo.Builder info = response.addUsersBuilder()
+                    .setName(user.name())
+                    .setExternal(user.external())
+                    .setCertificateTag(user.certificateTag());
             for (ScramCredential credential : user.credentials()) {
                 var full = SecurityProtos.toProto(credential);
                 info.addCredentials(

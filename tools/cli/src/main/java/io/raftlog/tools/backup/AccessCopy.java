@@ -50,7 +50,7 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
     }
 
     /** A user with its hashed password. */
-    public record UserCopy(String name, List<Credential> credentials) {
+    public record UserCopy(String name, List<Credential> credentials, boolean external, long certificateTag) {
         public UserCopy {
             Objects.requireNonNull(name);
             credentials = List.copyOf(credentials);
@@ -92,7 +92,9 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
             List<UserCopy> users = Workers.await(security.exportUsers()).stream()
                     .map(user -> new UserCopy(
                             user.name(),
-                            user.credentials().stream().map(Credential::of).toList()))
+                            user.credentials().stream().map(Credential::of).toList(),
+                            user.external(),
+                            user.certificateTag()))
                     .toList();
             return new AccessCopy(
                     Workers.await(security.whoAmI()).mode(),
@@ -150,7 +152,9 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
             if (!existing.contains(copy.name())) {
                 var user = new User(
                         copy.name(),
-                        copy.credentials().stream().map(Credential::decode).toList());
+                        copy.credentials().stream().map(Credential::decode).toList(),
+                        copy.external(),
+                        copy.certificateTag());
                 refusals.run(
                         "user \"" + Names.printable(user.name()) + "\"",
                         () -> Workers.await(security.createUser(user, List.of(), change)));

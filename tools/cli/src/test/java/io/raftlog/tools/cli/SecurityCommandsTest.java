@@ -103,6 +103,27 @@ class SecurityCommandsTest {
     }
 
     @Test
+    void aCertificateEndsWithARevocationAndWithItsUserAndIsNotRevived() {
+        Operator eve =
+                new Operator(folder, Map.of("RAFTLOG_BOOTSTRAP", address(nodes), "RAFTLOG_CA_FILE", "ca.pem"), "");
+        String whoami = "whoami --tls-certificate eve.pem --tls-key eve.pem";
+        admin.run("user create eve --no-password");
+
+        for (String end : List.of("user revoke eve --yes", "user delete eve --yes")) {
+            admin.run("user certificate eve --to eve.pem");
+            assertThat(eve.run(whoami)).startsWith("eve ");
+            admin.run(end);
+            assertThat(eve.fails(DENIED, whoami)).contains("revoked");
+        }
+        admin.run("user create eve --no-password --external");
+        eve.fails(DENIED, whoami);
+
+        assertThat(admin.run("user describe eve")).contains("external");
+        admin.run("user alter eve --external false");
+        assertThat(admin.run("user describe eve")).doesNotContain("external");
+    }
+
+    @Test
     @LongRunning("a dozen commands, each with its own TLS connection")
     void aDryRunChangesNothing() {
         admin.run("user create dry --no-password --reads orders");

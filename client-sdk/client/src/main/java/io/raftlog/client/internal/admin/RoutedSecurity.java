@@ -31,6 +31,7 @@ import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.AlterAclsRequest;
 import io.raftlog.protocol.v1.AlterQuotaRequest;
 import io.raftlog.protocol.v1.AlterUserRequest;
+import io.raftlog.protocol.v1.AlterUserResponse;
 import io.raftlog.protocol.v1.CreateUserRequest;
 import io.raftlog.protocol.v1.DeleteUserRequest;
 import io.raftlog.protocol.v1.ExplainAccessRequest;
@@ -87,6 +88,8 @@ final class RoutedSecurity implements Security {
                 SecurityGrpc.getCreateUserMethod(),
                 CreateUserRequest.newBuilder()
                         .setName(user.name())
+                        .setExternal(user.external())
+                        .setCertificateTag(user.certificateTag())
                         .addAllCredentials(credentialsToProto(user.credentials()))
                         .addAllAcls(aclsToProto(acls))
                         .setDryRun(mode == ChangeMode.DRY_RUN)
@@ -106,6 +109,20 @@ final class RoutedSecurity implements Security {
                 newPassword(name, password).setDisconnect(true).build()));
     }
 
+    @Override
+    public CompletableFuture<List<Integer>> revokeCertificates(String name) {
+        var request = AlterUserRequest.newBuilder().setName(name).setRevokeCertificates(true);
+        return decoded(
+                router.change(SecurityGrpc.getAlterUserMethod(), request.build()),
+                AlterUserResponse::getUnconfirmedNodesList);
+    }
+
+    @Override
+    public CompletableFuture<Void> setExternal(String name, boolean external) {
+        var request = AlterUserRequest.newBuilder().setName(name).setExternal(external);
+        return done(router.change(SecurityGrpc.getAlterUserMethod(), request.build()));
+    }
+
     private static AlterUserRequest.Builder newPassword(String name, String password) {
         return AlterUserRequest.newBuilder()
                 .setName(name)
@@ -122,7 +139,9 @@ final class RoutedSecurity implements Security {
                                 .setDryRun(mode == ChangeMode.DRY_RUN)
                                 .build()),
                 response -> new DeletedUser(
-                        aclsFromProto(response.getDeletedAclsList()), aclsFromProto(response.getKeptAclsList())));
+                        aclsFromProto(response.getDeletedAclsList()),
+                        aclsFromProto(response.getKeptAclsList()),
+                        response.getUnconfirmedNodesList()));
     }
 
     @Override
@@ -131,14 +150,20 @@ final class RoutedSecurity implements Security {
                 ListUsersRequest.getDefaultInstance(),
                 user -> new UserListing(
                         user.getName(),
-                        map(user.getCredentialsList(), each -> convert(each.getMechanism(), ScramMechanism.class))));
+                        map(user.getCredentialsList(), each -> convert(each.getMechanism(), ScramMechanism.class)),
+                        user.getExternal(),
+                        user.getCertificateTag()));
     }
 
     @Override
     public CompletableFuture<List<User>> exportUsers() {
         return users(
                 ListUsersRequest.newBuilder().setWithKeys(true).build(),
-                user -> new User(user.getName(), credentialsFromProto(user.getCredentialsList())));
+                user -> new User(
+                        user.getName(),
+                        credentialsFromProto(user.getCredentialsList()),
+                        user.getExternal(),
+                        user.getCertificateTag()));
     }
 
     private <T> CompletableFuture<List<T>> users(ListUsersRequest request, Function<UserInfo, T> decode) {
@@ -201,7 +226,7 @@ final class RoutedSecurity implements Security {
                 router.change(
                         SecurityGrpc.getExplainAccessMethod(),
                         ExplainAccessRequest.newBuilder()
-                                .setPrincipal(Acl.USER_PREFIX + user)
+                                .setPrincipal(Acl.principalOf(user))
                                 .setHost(host)
                                 .setOperation(convert(operation, io.raftlog.protocol.v1.Acl.Operation.class))
                                 .setResourceType(convert(type, io.raftlog.protocol.v1.Acl.ResourceType.class))

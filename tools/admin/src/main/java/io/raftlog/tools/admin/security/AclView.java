@@ -17,7 +17,7 @@ public record AclView(
     public static AclView of(Acl acl) {
         boolean prefix = acl.patternType() == Acl.PatternType.PREFIXED;
         return new AclView(
-                AclWords.user(acl.principal()),
+                Acl.shortName(acl.principal()),
                 AclWords.word(acl.permissionType()),
                 AclWords.word(acl.operation()),
                 AclWords.word(acl.resourceType()),

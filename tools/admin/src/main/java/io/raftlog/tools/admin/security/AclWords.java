@@ -78,12 +78,11 @@ public final class AclWords {
         if (needsLiteral(acl)) {
             words.add("--literal");
         }
-        String user = user(acl.principal());
+        String user = Acl.shortName(acl.principal());
         if (user.startsWith("-") || pattern(acl).startsWith("-")) {
             words.add("--");
         }
-        // A user whose own name begins like a principal keeps the prefix, because the command strips one.
-        words.add(user.startsWith(Acl.USER_PREFIX) ? acl.principal() : user);
+        words.add(user);
         words.addAll(List.of(word(acl.operation()), word(acl.resourceType())));
         if (!pattern(acl).isEmpty()) {
             words.add(pattern(acl));
@@ -91,9 +90,9 @@ public final class AclWords {
         return String.join(" ", words.stream().map(Names::shellWord).toList());
     }
 
-    /** Returns the rules for the user, and those for all users. */
-    public static List<Acl> applyingTo(String user, List<Acl> acls) {
-        List<String> principals = List.of(Acl.USER_PREFIX + user, Acl.USER_PREFIX + Acl.WILDCARD);
+    /** Returns the rules for the principal, and those for all users. */
+    public static List<Acl> applyingTo(String principal, List<Acl> acls) {
+        List<String> principals = List.of(principal, Acl.USER_PREFIX + Acl.WILDCARD);
         return acls.stream().filter(acl -> principals.contains(acl.principal())).toList();
     }
 }

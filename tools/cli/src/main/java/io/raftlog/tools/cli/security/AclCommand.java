@@ -98,7 +98,7 @@ public final class AclCommand {
                     : AclWords.allow(AclWords.user(user), operation, type, resource);
             PermissionType permission = deny ? PermissionType.DENY : PermissionType.ALLOW;
             return new Acl(
-                    rule.principal(), host, operation, permission, type, rule.resourceName(), rule.patternType());
+                    Acl.principalOf(user), host, operation, permission, type, rule.resourceName(), rule.patternType());
         }
 
         final void print(String verb, List<Acl> changed) {
@@ -119,6 +119,7 @@ public final class AclCommand {
                 "",
                 "  raftlog acl add shop read,write topic 'orders.*'",
                 "  raftlog acl add shop read group shop",
+                "  raftlog acl add Group:hr read topic payroll",
                 "  raftlog acl add prometheus describe cluster",
                 "",
                 "The operations have Kafka's meanings. Read, write, delete and alter include describe."
@@ -165,7 +166,7 @@ public final class AclCommand {
         protected ExitCode run() throws Exception {
             List<Acl> all = await(admin().security().listAcls());
             printList(
-                    AclView.of(user == null ? all : AclWords.applyingTo(AclWords.user(user), all)),
+                    AclView.of(user == null ? all : AclWords.applyingTo(Acl.principalOf(user), all)),
                     AclView::table,
                     "no rules; add one:  raftlog acl add USER read topic NAME");
             return ExitCode.OK;
@@ -219,8 +220,7 @@ public final class AclCommand {
         @Override
         protected ExitCode run() throws Exception {
             String resource = AclWords.resourceName(type, name);
-            AccessDecision decision =
-                    await(admin().security().explain(AclWords.user(user), host, operation, type, resource));
+            AccessDecision decision = await(admin().security().explain(user, host, operation, type, resource));
             output().print(
                             new Explanation(
                                     decision.allowed(),

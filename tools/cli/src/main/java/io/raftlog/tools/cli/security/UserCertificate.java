@@ -1,6 +1,7 @@
 package io.raftlog.tools.cli.security;
 
 import io.raftlog.client.Profile;
+import io.raftlog.client.admin.UserListing;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
@@ -20,7 +21,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "certificate",
         description = "Issue a client certificate for a user, and write it with its key to a PEM file.",
-        footer = {"", "This needs cluster.pem. A certificate cannot be revoked, except by deleting its user."})
+        footer = {"", "This needs cluster.pem. The certificate ends with raftlog user revoke, and with its user."})
 final class UserCertificate extends Subcommand {
     static final Duration DEFAULT_LIFETIME = Duration.ofDays(365);
 
@@ -39,12 +40,12 @@ final class UserCertificate extends Subcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        UserCommand.find(this, name);
+        UserListing user = UserCommand.find(this, name);
         Path file = stdio().directory().resolve(to == null ? Path.of(fileName(name) + ".pem") : to);
         if (to == null && Files.exists(file)) {
             throw CommandFailure.usage(file + " exists", "to replace it, name it:  --to " + file.getFileName());
         }
-        CertifiedKey issued = issue(target(), name, lifetime);
+        CertifiedKey issued = issue(target(), user, lifetime);
         SecretFile.write(file, issued.chainPem() + issued.keyPem());
         output().print(
                         new Issued(name, file.toString(), issued.expiry()),
@@ -53,7 +54,7 @@ final class UserCertificate extends Subcommand {
     }
 
     /** Issues a certificate with the {@code cluster.pem} that the command has found. */
-    static CertifiedKey issue(Profile target, String user, Duration lifetime, String... alternatives) {
+    static CertifiedKey issue(Profile target, UserListing user, Duration lifetime, String... alternatives) {
         if (lifetime.isZero()) {
             throw CommandFailure.usage("--valid cannot be 0");
         }
@@ -61,7 +62,8 @@ final class UserCertificate extends Subcommand {
                 .orElseThrow(() -> CommandFailure.usage(
                         "a certificate can be issued only with cluster.pem; name it:  --security-file FILE",
                         alternatives));
-        return ClientLogins.authority(Path.of(file)).issueUser(user, lifetime, Instant.now());
+        return ClientLogins.authority(Path.of(file))
+                .issueUser(user.name(), user.certificateTag(), lifetime, Instant.now());
     }
 
     /** Replaces the characters that could lead out of a directory, or that would need quoting. */

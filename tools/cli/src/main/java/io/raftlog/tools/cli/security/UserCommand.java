@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -41,6 +42,8 @@ import picocli.CommandLine.Parameters;
             UserCommand.Describe.class,
             UserCommand.Password.class,
             UserCertificate.class,
+            UserCommand.Revoke.class,
+            UserCommand.Alter.class,
             UserCommand.Delete.class
         })
 public final class UserCommand {
@@ -59,6 +62,12 @@ public final class UserCommand {
                         "user \"" + name + "\" does not exist",
                         "list them:  raftlog user list",
                         "or create it:  " + ShellCommand.of("user create", name)));
+    }
+
+    private static Stream<String> unconfirmed(List<Integer> nodes) {
+        return nodes.stream()
+                .map(node -> "node " + node
+                        + " has not confirmed this; if it runs, it may serve the user for another minute");
     }
 
     private static List<String> mechanisms(UserListing user) {
@@ -86,6 +95,11 @@ public final class UserCommand {
 
         @Option(names = "--no-password", description = "The user logs in only with certificates or tokens.")
         boolean noPassword;
+
+        @Option(
+                names = "--external",
+                description = "Tokens and the certificates of tls.client.ca may log in under this name.")
+        boolean external;
 
         @Option(names = "--dry-run", description = "Only show what would be created.")
         boolean dryRun;
@@ -126,7 +140,7 @@ public final class UserCommand {
                     given.or(() -> generated).map(ScramCredential::ofPassword).orElse(List.of());
             Security security = admin().security();
             SecurityMode securityMode = await(security.whoAmI()).mode();
-            await(security.createUser(new User(name, credentials), acls, mode(dryRun)));
+            await(security.createUser(new User(name, credentials, external, 0), acls, mode(dryRun)));
             output().print(new Created(name, !dryRun, generated, AclView.of(acls)), Created::lines);
             if (securityMode != SecurityMode.ENFORCE) {
                 say("rules are not enforced yet: the mode is " + securityMode.label()
@@ -170,11 +184,13 @@ public final class UserCommand {
         String name = "";
 
         /** The command's output with {@code -o json}. */
-        private record Description(String user, List<String> mechanisms, List<AclView> acls, List<QuotaView> quotas) {
+        private record Description(
+                String user, List<String> mechanisms, boolean external, List<AclView> acls, List<QuotaView> quotas) {
             List<String> lines() {
                 List<String> lines = new ArrayList<>();
                 lines.add(user + "   "
-                        + (mechanisms.isEmpty() ? "no password" : "password for " + String.join(", ", mechanisms)));
+                        + (mechanisms.isEmpty() ? "no password" : "password for " + String.join(", ", mechanisms))
+                        + (external ? " · external" : ""));
                 lines.addAll(AclView.table(acls));
                 lines.addAll(QuotaView.table(quotas));
                 return lines;
@@ -184,13 +200,16 @@ public final class UserCommand {
         @Override
         protected ExitCode run() throws Exception {
             UserListing user = find(this, name);
-            List<Acl> acls = AclWords.applyingTo(name, await(admin().security().listAcls()));
+            List<Acl> acls = AclWords.applyingTo(
+                    Acl.USER_PREFIX + name, await(admin().security().listAcls()));
             List<QuotaView> quotas = await(admin().security().listQuotas()).stream()
                     .filter(quota -> name.equals(quota.entity().user())
                             || QuotaEntity.DEFAULT.equals(quota.entity().user()))
                     .map(QuotaView::of)
                     .toList();
-            output().print(new Description(name, mechanisms(user), AclView.of(acls), quotas), Description::lines);
+            output().print(
+                            new Description(name, mechanisms(user), user.external(), AclView.of(acls), quotas),
+                            Description::lines);
             return ExitCode.OK;
         }
     }
@@ -198,7 +217,7 @@ public final class UserCommand {
     @Command(
             name = "password",
             description = "Replace a user's password. Prints a generated password once.",
-            footer = {"", "The user's certificates stay valid. To lock those out, delete the user."})
+            footer = {"", "The user's certificates stay valid. To lock those out:  raftlog user revoke USER"})
     static final class Password extends ChangingSubcommand {
         @Parameters(paramLabel = "USER", description = "The name of the user.")
         String name = "";
@@ -241,6 +260,58 @@ public final class UserCommand {
     }
 
     @Command(
+            name = "revoke",
+            description = "Make all certificates invalid that were issued for a user, and end its sessions.",
+            footer = {
+                "",
+                "Its password and its rules stay. To shut out a certificate of another CA, add a rule that denies."
+            })
+    static final class Revoke extends ChangingSubcommand {
+        @Parameters(paramLabel = "USER", description = "The name of the user.")
+        String name = "";
+
+        /** The command's output with {@code -o json}. */
+        private record Revoked(String user, List<Integer> unconfirmedNodes) {}
+
+        @Override
+        protected ExitCode run() throws Exception {
+            find(this, name);
+            confirm("This locks out every client that has a certificate of " + name + ".", name);
+            var revoked = new Revoked(name, await(admin().security().revokeCertificates(name)));
+            output().print(revoked, view -> List.of("revoked the certificates of " + view.user()));
+            unconfirmed(revoked.unconfirmedNodes()).forEach(this::say);
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(name = "alter", description = "Change which kinds of login a user accepts.")
+    static final class Alter extends ChangingSubcommand {
+        @Parameters(paramLabel = "USER", description = "The name of the user.")
+        String name = "";
+
+        @Option(
+                names = "--external",
+                required = true,
+                arity = "1",
+                paramLabel = "BOOLEAN",
+                description = "Tokens and the certificates of tls.client.ca may log in under this name.")
+        boolean external;
+
+        /** The command's output with {@code -o json}. */
+        private record Altered(String user, boolean external) {}
+
+        @Override
+        protected ExitCode run() throws Exception {
+            await(admin().security().setExternal(name, external));
+            output().print(
+                            new Altered(name, external),
+                            view -> List.of(view.user() + (view.external() ? " accepts" : " refuses")
+                                    + " tokens and the certificates of other CAs"));
+            return ExitCode.OK;
+        }
+    }
+
+    @Command(
             name = "delete",
             description = "Delete a user and the rules that allow it something, and end its sessions.")
     static final class Delete extends ChangingSubcommand {
@@ -274,6 +345,7 @@ public final class UserCommand {
             output().print(
                             new Deleted(name, !dryRun, AclView.of(result.deletedAcls()), AclView.of(result.keptAcls())),
                             Deleted::lines);
+            unconfirmed(result.unconfirmedNodes()).forEach(this::say);
             return ExitCode.OK;
         }
     }

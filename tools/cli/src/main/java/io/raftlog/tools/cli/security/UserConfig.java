@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.security;
 import io.raftlog.client.Credentials;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.SecurityStatus;
+import io.raftlog.client.admin.UserListing;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.ShellCommand;
@@ -74,14 +75,14 @@ final class UserConfig extends Subcommand {
     @Override
     protected ExitCode run() throws Exception {
         Optional<String> password = source.read(stdio(), global(), name);
-        UserCommand.find(this, name);
+        UserListing user = UserCommand.find(this, name);
         List<String> servers = servers(await(admin().security().status()));
         password.ifPresent(this::tryLogin);
         Optional<CertifiedKey> certificate = password.isPresent()
                 ? Optional.empty()
                 : Optional.of(UserCertificate.issue(
                         target(),
-                        name,
+                        user,
                         lifetime,
                         "or use the user's password:  --ask-password  or  --password-from FILE"));
         var login = new ClientLogin(ClientLogin.authorities(clientConfig()), name, password, certificate);

@@ -32,6 +32,8 @@ class AclWordsTest {
                 Acl.allow("shop", READ, GROUP, "all*", LITERAL),
                 Acl.allow("shop", READ, GROUP, "*", PREFIXED),
                 Acl.allow("--deny", READ, GROUP, "--host=1", LITERAL),
+                Acl.allow("Group:hr", READ, GROUP, "a", LITERAL),
+                new Acl("Group:hr", "*", READ, DENY, TOPIC, "payroll", LITERAL),
                 Acl.allow("User:ann", READ, GROUP, "a,b", LITERAL),
                 Acl.allow("o'hara", READ, GROUP, "$(exit 1); `x` \"ü\" \\ ~ #", LITERAL),
                 new Acl("User:shop", "::1", READ, DENY, TOPIC, "payroll", LITERAL));

@@ -40,7 +40,9 @@ public final class UserPages {
     /** A name that has an account or rules. Users of certificates and tokens need no account. */
     public record Row(String name, Optional<UserListing> account, long rules) {
         public String login() {
-            return account.map(user -> user.mechanisms().isEmpty() ? "certificate or token" : "password")
+            return account.map(user -> user.mechanisms().isEmpty()
+                            ? user.external() ? "certificate or token" : "certificate"
+                            : "password")
                     .orElse(name.equals(Acl.WILDCARD) ? "all users" : "no account");
         }
     }
@@ -115,11 +117,15 @@ public final class UserPages {
         var question = new Action(request.param("operation"), request.param("type"), request.param("name"));
         Optional<AccessDecision> decision = Optional.empty();
         if (!question.operation().isEmpty()) {
-            decision = Optional.of(request.await(
-                    security(request).explain(name, "", operation(request), type(request), resource(request))));
+            decision = Optional.of(request.await(security(request)
+                    .explain(principal(request), "", operation(request), type(request), resource(request))));
         }
         var view = new Details(
-                user, Paging.of(request, AclWords.applyingTo(name, acls)), question, decision, request.mayChange());
+                user,
+                Paging.of(request, AclWords.applyingTo(principal(request), acls)),
+                question,
+                decision,
+                request.mayChange());
         return Response.page(
                         name,
                         "users/user.jte",
@@ -252,7 +258,7 @@ public final class UserPages {
 
     private static Acl rule(Request request, String name, Acl.PatternType pattern) {
         return new Acl(
-                Acl.USER_PREFIX + request.path("user"),
+                principal(request),
                 request.param("host").isBlank()
                         ? Acl.WILDCARD
                         : request.param("host").strip(),
@@ -261,6 +267,11 @@ public final class UserPages {
                 type(request),
                 name,
                 pattern);
+    }
+
+    private static String principal(Request request) {
+        String name = request.path("user");
+        return name.startsWith(Acl.GROUP_PREFIX) ? name : Acl.USER_PREFIX + name;
     }
 
     private static Acl.Operation operation(Request request) {
