@@ -3,7 +3,6 @@ package io.raftlog.broker;
 import io.raftlog.broker.access.AclAuthorizer;
 import io.raftlog.broker.access.AuditFile;
 import io.raftlog.broker.access.AuditLog;
-import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.NodeSecurity;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.config.NodeConfig;
@@ -20,6 +19,7 @@ import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool;
 import io.raftlog.metadata.LatestMetadata;
+import io.raftlog.model.Acl;
 import io.raftlog.raft.PeerPort;
 import java.time.InstantSource;
 import java.util.Optional;
@@ -106,9 +106,7 @@ record NodeContext(
     }
 
     private static Set<String> superusers(NodeConfig config) {
-        return config.superusers().stream()
-                .map(name -> name.startsWith(Caller.USER_PREFIX) ? name : Caller.USER_PREFIX + name)
-                .collect(Collectors.toSet());
+        return config.superusers().stream().map(Acl::principalOf).collect(Collectors.toSet());
     }
 
     /** Exports the usage of a heap share as a metric. {@code usedBytes} must be thread-safe, and must not block. */

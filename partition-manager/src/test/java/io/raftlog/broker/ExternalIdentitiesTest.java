@@ -97,6 +97,11 @@ class ExternalIdentitiesTest {
             assertThat(describeTopic(client)).isEqualTo(Errors.NONE);
             addRule(Acl.PermissionType.DENY, "Group:interns");
             assertThat(describeTopic(client)).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
+
+            bearer(client, issuer.signed("ann", HOUR));
+            assertThat(describeTopic(client))
+                    .as("after a renewal without the group")
+                    .isEqualTo(Errors.NONE);
         }
     }
 
@@ -159,6 +164,14 @@ class ExternalIdentitiesTest {
             assertThat(user.ended()).isCompleted();
             assertThat(admin.isValid()).isTrue();
         }
+    }
+
+    @Test
+    void aSubjectAmongTheSuperusersIsNotSplitAtItsCommas() throws Exception {
+        Map<String, String> settings = cluster.settings(1);
+        settings.put("security.superusers", "CN=ops,O=corp; ann,Group:admins");
+
+        assertThat(NodeConfig.of(settings).superusers()).containsExactly("CN=ops,O=corp", "ann", "Group:admins");
     }
 
     private NodeSecurity security() throws NodeStartException {

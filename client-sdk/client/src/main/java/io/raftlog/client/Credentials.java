@@ -30,7 +30,7 @@ public sealed interface Credentials {
     }
 
     /**
-     * A client certificate in PEM files, which may be the same file. The common name is the user. The key is in
+     * A client certificate in PEM files, which may be the same file. It names the user. The key is in
      * PKCS #8, PKCS #1 or SEC 1 form, without a passphrase. The files are read for each new connection. While only one
      * of them has been replaced, the client keeps using the previous pair.
      */

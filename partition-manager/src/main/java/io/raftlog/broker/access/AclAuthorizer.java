@@ -22,6 +22,7 @@ import io.raftlog.protocol.v1.Observation;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.LinkedHashSet;
@@ -35,6 +36,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The authorizer of a node. It decides by the ACLs in this node's copy of the metadata, and by the security mode: in
@@ -46,9 +48,12 @@ public final class AclAuthorizer implements Authorizer {
     /** How many permissions of one request get an audit line of their own. The others are counted in one line. */
     static final int MAX_AUDITED = 16;
 
-    /** An id that ends in what changes with each deployment: a UUID and any suffix, or counters. Group 1 is the rest. */
-    private static final Pattern GENERATED_ID =
-            Pattern.compile("(.+?[-._:])(?:\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}.*|\\d[-\\d]*)");
+    /** An id with a UUID, which changes with each deployment. Group 1 is what precedes it. */
+    private static final Pattern RANDOM_ID =
+            Pattern.compile("(.+?[-._:])\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}.*");
+
+    /** An id that ends in counters, as the transactional ids of Flink and Spring do. */
+    private static final Pattern NUMBERED_ID = Pattern.compile("(.+?[-._:])\\d[-\\d]*");
 
     private record Indexed(Collection<Acl> acls, AclIndex index) {}
 
@@ -78,7 +83,9 @@ public final class AclAuthorizer implements Authorizer {
 
     @Override
     public boolean isSuperuser(Caller caller) {
-        return caller.superuser() || superusers.contains(caller.principal());
+        return caller.superuser()
+                || superusers.contains(caller.principal())
+                || !Collections.disjoint(caller.aliases(), superusers);
     }
 
     @Override
@@ -328,19 +335,31 @@ public final class AclAuthorizer implements Authorizer {
         };
     }
 
+    /** The prefix of a generated id. A number in a group's id more often names a tenant, so it does not count. */
+    private static Optional<String> stablePrefix(Action action) {
+        Stream<Pattern> generated = switch (action.type()) {
+            case GROUP -> Stream.of(RANDOM_ID);
+            case TRANSACTIONAL_ID -> Stream.of(RANDOM_ID, NUMBERED_ID);
+            default -> Stream.empty();
+        };
+        return generated
+                .map(pattern -> pattern.matcher(action.name()))
+                .filter(Matcher::matches)
+                .map(id -> id.group(1))
+                .findFirst();
+    }
+
     private static Acl allowing(Observation seen) {
         Action action = action(seen.getOperation(), seen.getResourceType(), seen.getResourceName());
-        Matcher id = GENERATED_ID.matcher(action.name());
-        boolean generated =
-                (action.type() == ResourceType.GROUP || action.type() == ResourceType.TRANSACTIONAL_ID) && id.matches();
+        Optional<String> prefix = stablePrefix(action);
         return new Acl(
                 seen.getPrincipal(),
                 Acl.WILDCARD,
                 action.operation(),
                 Acl.PermissionType.ALLOW,
                 action.type(),
-                generated ? id.group(1) : action.name(),
-                generated ? Acl.PatternType.PREFIXED : Acl.PatternType.LITERAL);
+                prefix.orElse(action.name()),
+                prefix.isPresent() ? Acl.PatternType.PREFIXED : Acl.PatternType.LITERAL);
     }
 
     /**

@@ -13,6 +13,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.SecurityProtos;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.UUID;
 
@@ -31,6 +32,7 @@ public final class FirstAdmin {
         var create = ChangeAccess.CreateUser.newBuilder()
                 .setName(NAME)
                 .setOnlyAsFirst(true)
+                .setCertificateTag(new SecureRandom().nextLong())
                 .addAllCredentials(SecurityProtos.credentialsToProto(ScramCredential.ofPassword(read(passwordFile))));
         for (ResourceType type :
                 List.of(ResourceType.CLUSTER, ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID)) {

@@ -192,7 +192,8 @@ public final class ConfigKeys {
                     STRING,
                     "",
                     MEDIUM,
-                    "Users to whom no ACL applies, separated by commas: alice,ops. Give all nodes the same list. Who can read"
+                    "Users and groups to whom no ACL applies, whatever their kind of login:"
+                            + " alice;Group:ops;CN=ops,O=corp. Give all nodes the same list. Who can read"
                             + " the file of security.file needs no entry.")
             .define(
                     ADMIN_PASSWORD_FILE,

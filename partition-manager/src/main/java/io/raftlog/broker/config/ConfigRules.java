@@ -124,4 +124,11 @@ final class ConfigRules {
                 },
                 () -> rule);
     }
+
+    /** Splits a list of users at semicolons, as Kafka does, and at commas that are not in a certificate's subject. */
+    static List<String> splitUsers(String list) {
+        return Stream.of(list.split(";"))
+                .flatMap(part -> part.contains("=") ? Stream.of(part.strip()) : split(part).stream())
+                .toList();
+    }
 }

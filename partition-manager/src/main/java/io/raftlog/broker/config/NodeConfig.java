@@ -273,7 +273,7 @@ public record NodeConfig(
                     text(ConfigKeys.ADMIN_PASSWORD_FILE).isEmpty()
                             ? Optional.empty()
                             : Optional.of(path(ConfigKeys.ADMIN_PASSWORD_FILE)),
-                    list(ConfigKeys.SUPERUSERS),
+                    ConfigRules.splitUsers(text(ConfigKeys.SUPERUSERS)),
                     founding,
                     new TopicDefaults(
                             number(ConfigKeys.DEFAULT_PARTITIONS), number(ConfigKeys.DEFAULT_REPLICATION_FACTOR)),

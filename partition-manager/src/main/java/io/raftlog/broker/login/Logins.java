@@ -13,6 +13,7 @@ import io.raftlog.common.ThrottledLog;
 import io.raftlog.metadata.access.AccessImage;
 import io.raftlog.metadata.access.AccessRules;
 import io.raftlog.metadata.access.User;
+import io.raftlog.model.Acl;
 import io.raftlog.model.ScramMechanism;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
@@ -36,6 +37,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -112,7 +114,13 @@ public final class Logins implements AutoCloseable {
         /** Whether this identity would inherit the rules of a user that merely has the same name. */
         boolean collidesIn(AccessImage access) {
             return external
-                    && access.user(name).filter(user -> !user.external()).isPresent();
+                    && Stream.concat(
+                                    Stream.of(name),
+                                    aliases.stream()
+                                            .filter(alias -> alias.startsWith(Caller.USER_PREFIX))
+                                            .map(Acl::shortName))
+                            .flatMap(each -> access.user(each).stream())
+                            .anyMatch(user -> !user.external());
         }
     }
 

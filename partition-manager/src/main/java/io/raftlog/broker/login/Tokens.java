@@ -85,7 +85,7 @@ final class Tokens {
             throw new RequestException(
                     ErrorCode.LOGIN_UNAVAILABLE,
                     "the node does not have the key of the token, and cannot fetch the issuer's keys at the moment",
-                    "try again shortly; see raftlog cluster health");
+                    "try again shortly; check that the token is from oidc.issuer, and see raftlog cluster health");
         });
     }
 

@@ -176,7 +176,8 @@ class AclAuthorizerTest {
         IntFunction<List<Permission>> deployment = run -> List.of(
                 WRITE.transactionalId("wc-" + new UUID(run, run) + "-1"),
                 WRITE.transactionalId("sink-0-" + run),
-                READ.group("console-consumer-" + run),
+                READ.group("cache." + new UUID(run, run)),
+                READ.group("tenant-1"),
                 READ.topic("orders-1"));
         mode = SecurityMode.OBSERVE;
         authorizer.check(SHOP, "Request", deployment.apply(1));
@@ -185,7 +186,7 @@ class AclAuthorizerTest {
         mode = SecurityMode.ENFORCE;
 
         assertThat(deployment.apply(2)).allMatch(needed -> authorizer.allows(SHOP, needed));
-        assertThat(List.of(WRITE.transactionalId("wc2"), READ.topic("orders-2")))
+        assertThat(List.of(WRITE.transactionalId("wc2"), READ.group("tenant-2"), READ.topic("orders-2")))
                 .noneMatch(other -> authorizer.allows(SHOP, other));
     }
 

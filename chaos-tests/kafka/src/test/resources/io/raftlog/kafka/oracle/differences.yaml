@@ -297,6 +297,11 @@
   raftlog: has up to four for Kafka clients on each node, in `kafka.listen`. The cluster's security mode decides whether they require TLS and a login, except for one with `security=off`, which has neither
   reason: clients can move to TLS without a new address
 
+- subject: a token or certificate with the name of a SCRAM user
+  kafka: is that user
+  raftlog: is refused, unless the user is [external](../how-to/security.md#your-own-identities)
+  reason: a foreign identity named `admin` must not inherit the rules of the built-in one
+
 - subject: log directories
   kafka: has any number per broker
   raftlog: has one, the node's data directory

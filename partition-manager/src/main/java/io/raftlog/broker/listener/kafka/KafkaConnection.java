@@ -221,7 +221,8 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             closeFor(context, "sent an unsupported request:", header.apiKey() + " version " + header.apiVersion());
             return false;
         }
-        RequestContext requestContext = contextOf(header, caller);
+        RequestContext requestContext =
+                contextOf(header, sasl == null ? caller : sasl.latestCaller().orElse(caller));
         Received next;
         try {
             next = parseBody(requestContext, frame);

@@ -218,6 +218,11 @@ final class KafkaLogin {
                 channel.eventLoop());
     }
 
+    /** The caller of the last login. A renewed token may have other groups than the first one. */
+    Optional<Caller> latestCaller() {
+        return Optional.ofNullable(session).map(Session::caller);
+    }
+
     private Reply success(Session opened, String token) {
         if (session != null
                 && !session.caller().principal().equals(opened.caller().principal())) {

@@ -50,7 +50,7 @@ final class NodeProcess {
         node.config().forEach(config::setProperty);
         LocalKeys.in(directory.root()).ifPresent(keys -> {
             config.setProperty(TlsSettings.SECURITY_FILE, keys.clusterFile().toString());
-            config.merge("security.superusers", LocalKeys.USER, (others, own) -> others + "," + own);
+            config.merge("security.superusers", LocalKeys.USER, (others, own) -> others + ";" + own);
         });
         boolean hasKeys = !config.getProperty(TlsSettings.SECURITY_FILE, "").isEmpty();
         if (!hasKeys && !node.address().isLoopback()) {

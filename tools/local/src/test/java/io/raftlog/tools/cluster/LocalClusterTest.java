@@ -53,7 +53,7 @@ class LocalClusterTest {
 
         assertThat(found.clientConfig().credentials()).isNotNull();
         assertThat(Files.readAllLines(directory.node(1).resolve("node.properties")))
-                .contains("security.file=" + keys.clusterFile(), "security.superusers=ann,local");
+                .contains("security.file=" + keys.clusterFile(), "security.superusers=ann;local");
         assertThat(keys.caFile()).content().doesNotContain("PRIVATE KEY");
         for (Path file : keys.files()) {
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))

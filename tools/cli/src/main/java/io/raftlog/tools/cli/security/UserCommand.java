@@ -93,7 +93,9 @@ public final class UserCommand {
         @Mixin
         PasswordSource source = new PasswordSource();
 
-        @Option(names = "--no-password", description = "The user logs in only with certificates or tokens.")
+        @Option(
+                names = "--no-password",
+                description = "The user logs in only with certificates, or as --external allows.")
         boolean noPassword;
 
         @Option(

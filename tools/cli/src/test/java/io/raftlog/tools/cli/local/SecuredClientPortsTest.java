@@ -520,6 +520,7 @@ class SecuredClientPortsTest {
                 .security()
                 .createUser(name, PASSWORD, List.of(allow(name, Acl.Operation.ALL, Acl.ResourceType.TOPIC, name)))
                 .join();
+        admin.admin().security().setExternal(name, true).join();
         return login(name, PASSWORD);
     }
 

@@ -213,7 +213,13 @@ public final class UserPages {
         request.requireConfirmed(name);
         DeletedUser deleted = request.await(security(request).deleteUser(name, request.mode()));
         if (request.mode() == ChangeMode.APPLY) {
-            return new Response.Redirect("/users", "Deleted " + name + ".");
+            return new Response.Redirect(
+                    "/users",
+                    "Deleted " + name + "."
+                            + (deleted.unconfirmedNodes().isEmpty()
+                                    ? ""
+                                    : " Nodes " + deleted.unconfirmedNodes()
+                                            + " have not confirmed that, and may serve the user for another minute."));
         }
         String summary = "Delete " + name + " with "
                 + Units.plural(deleted.deletedAcls().size(), "rule") + ", and end its sessions."
