@@ -90,10 +90,7 @@ public final class PinnedLog implements Closeable {
      * @return empty if the offset lies inside a batch with records
      */
     public Optional<PinnedLog> tailFrom(long offset) throws IOException {
-        int first = (int) segments.stream()
-                        .filter(segment -> segment.baseOffset() <= offset)
-                        .count()
-                - 1;
+        int first = partOf(offset);
         int size = parts.get(first).sizeBytes();
         BatchCursor cursor = segments.get(first).scanFrom(offset, size);
         int position = cursor.nextTo(offset) ? cursor.position() : size;
@@ -150,6 +147,27 @@ public final class PinnedLog implements Closeable {
     public boolean verifyLastSegment(LongToIntFunction epochAt, IoThrottle throttle) throws IOException {
         int last = parts.size() - 1;
         return verifyFrom(last > 0 && parts.get(last).sizeBytes() == 0 ? last - 1 : last, epochAt, throttle);
+    }
+
+    /** Like {@link #verify}, for only the leader epoch of one record. Does nothing if the log begins after it. */
+    public void verifyEpochAt(long offset, LongToIntFunction epochAt) throws IOException {
+        int part = partOf(offset);
+        if (part >= 0) {
+            segments.get(part).walk(offset, parts.get(part).sizeBytes(), cursor -> {
+                if (cursor.nextTo(offset)) {
+                    cursor.requireEpoch(epochAt);
+                }
+                return cursor;
+            });
+        }
+    }
+
+    /** The index of the segment with an offset; -1 if the log begins after it. */
+    private int partOf(long offset) {
+        return (int) segments.stream()
+                        .filter(segment -> segment.baseOffset() <= offset)
+                        .count()
+                - 1;
     }
 
     private boolean verifyFrom(int first, LongToIntFunction epochAt, IoThrottle throttle) throws IOException {

@@ -3,6 +3,7 @@ package io.raftlog.partition;
 import io.raftlog.log.CheckpointedExtent;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.PinnedLog;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.partition.seed.SeedInstallation;
 import io.raftlog.partition.seed.SeedMarker;
@@ -47,6 +48,19 @@ record OpenFiles(
                 settings,
                 disk,
                 checkpoint.map(PartitionCheckpoint::extent).orElse(CheckpointedExtent.NONE));
+        if (checkpoint.isPresent()) {
+            requireSameHistory(log, checkpoint.get());
+        }
         return of(log, checkpointFile, checkpoint, seeded);
+    }
+
+    /** An older copy of a segment may end with valid batches that were truncated since. Closes the log if it throws. */
+    private static void requireSameHistory(PartitionLog log, PartitionCheckpoint checkpoint) throws IOException {
+        try (PinnedLog all = log.pin(log.endOffset())) {
+            all.verifyEpochAt(checkpoint.nextOffset() - 1, EpochStart.byOffset(checkpoint.epochs()));
+        } catch (IOException e) {
+            log.close();
+            throw e;
+        }
     }
 }

@@ -406,14 +406,27 @@ class JournalSimulationProperties {
             }
         }
 
-        /** The gate leaves the CRCs of committed batches to the scrub. A batch of another history must never get that far. */
+        /** The gate leaves CRCs and flipped epochs to the scrub. A batch of another history must not get that far. */
         private void requireDataUnlessScrubFails(List<Entry> kept) throws IOException {
             try (PinnedLog all = machine().log().pin(machine().log().endOffset())) {
                 all.verify(offset -> RecordBatch.NO_LEADER_EPOCH, bytes -> true);
             } catch (CorruptLogException rebuilt) {
                 return;
             }
-            requireData(kept);
+            for (Entry entry : kept) {
+                if (!entry.data().isEmpty()) {
+                    ByteBuffer found = machine()
+                            .log()
+                            .readExactly(entry.nextOffset() - 1, entry.data().size());
+                    assertThat(found.position(RecordBatch.PREFIX_BYTES))
+                            .as(
+                                    "data of %s after a checkpoint of %s",
+                                    entry.position(), machine().restored())
+                            .isEqualTo(entry.data()
+                                    .substring(RecordBatch.PREFIX_BYTES)
+                                    .asReadOnlyByteBuffer());
+                }
+            }
         }
 
         void open(Journal journal) throws IOException {
