@@ -43,8 +43,8 @@ final class SecurityMutants {
             new Mutant(
                     "M33",
                     "a JWT without an audience claim is accepted",
-                    List.of(in(LOGIN + "Tokens", "claims")
-                            .calls("org.jose4j.jwt.consumer.JwtConsumerBuilder", "setExpectedAudience")
+                    List.of(in(LOGIN + "Tokens", "requireIntendedForCluster")
+                            .calls("java.util.stream.Stream", "noneMatch")
                             .becomes(LOGIN + "LoginBugs#optionalAudience")),
                     new Detector(
                             PARTITION_MANAGER,

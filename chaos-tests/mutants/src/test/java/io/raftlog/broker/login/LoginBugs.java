@@ -1,6 +1,8 @@
 package io.raftlog.broker.login;
 
-import org.jose4j.jwt.consumer.JwtConsumerBuilder;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Injected bugs in the checks of credentials. */
 public final class LoginBugs {
@@ -12,7 +14,8 @@ public final class LoginBugs {
     }
 
     /** Checks the audience only if the token has one. */
-    public static JwtConsumerBuilder optionalAudience(JwtConsumerBuilder builder, boolean required, String[] audience) {
-        return builder.setExpectedAudience(false, audience);
+    public static boolean optionalAudience(Stream<String> audiences, Predicate<String> expected) {
+        List<String> all = audiences.toList();
+        return !all.isEmpty() && all.stream().noneMatch(expected);
     }
 }
