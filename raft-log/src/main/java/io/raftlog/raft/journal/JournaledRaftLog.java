@@ -42,7 +42,7 @@ public final class JournaledRaftLog extends RaftLogBase {
         /** Called under the log's lock, after it has got an entry. */
         void appended();
 
-        /** Halts the node, because the log could not be written. */
+        /** Halts the node, because the log could not be written, unless the group is being closed. */
         void logFailed(Exception cause);
     }
 

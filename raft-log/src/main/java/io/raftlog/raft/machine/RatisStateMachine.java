@@ -516,7 +516,7 @@ public class RatisStateMachine extends BaseStateMachine
             }
             mark.close();
         } catch (IOException | RuntimeException e) {
-            logFailed(e);
+            failStop.halt(groupUuid(), "writing the Raft log failed", e);
         } finally {
             machine.closed();
         }
@@ -529,7 +529,10 @@ public class RatisStateMachine extends BaseStateMachine
 
     @Override
     public final void logFailed(Exception cause) {
-        failStop.halt(groupUuid(), "writing the Raft log failed", cause);
+        // A close can overtake the installation of a seed. The start gate then completes it, as after a crash.
+        if (!closingExpected.getAsBoolean()) {
+            failStop.halt(groupUuid(), "writing the Raft log failed", cause);
+        }
     }
 
     /**
