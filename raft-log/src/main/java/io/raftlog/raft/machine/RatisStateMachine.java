@@ -60,6 +60,8 @@ import org.apache.ratis.thirdparty.com.google.common.base.Ascii;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Connects a {@link ReplicatedStateMachine} to Ratis' callbacks, and halts the process on errors that Ratis would
@@ -67,6 +69,8 @@ import org.jspecify.annotations.Nullable;
  */
 public class RatisStateMachine extends BaseStateMachine
         implements AppendValidator, EntryData, JournaledRaftLog.Replica {
+    private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachine.class);
+
     private static final int MAX_REASON_LENGTH = 500;
 
     /** Opens a group's Raft log, and hands it to Ratis. */
@@ -530,7 +534,9 @@ public class RatisStateMachine extends BaseStateMachine
     @Override
     public final void logFailed(Exception cause) {
         // A close can overtake the installation of a seed. The start gate then completes it, as after a crash.
-        if (!closingExpected.getAsBoolean()) {
+        if (closingExpected.getAsBoolean()) {
+            LOG.info("group {} is closing, and its Raft log was not written: {}", groupUuid(), cause.toString());
+        } else {
             failStop.halt(groupUuid(), "writing the Raft log failed", cause);
         }
     }
