@@ -132,9 +132,9 @@ public final class PinnedLog implements Closeable {
     /**
      * Scans the pinned log. Checks each batch against its CRC, and the indexes of times and aborted transactions
      * against the batches.
+     *
      * @param epochAt the leader epoch of the record at an offset, which the CRC does not cover; {@link
      *     RecordBatch#NO_LEADER_EPOCH} if unknown
-     *
      * @param throttle called before each batch is read; the scan ends once it returns false
      * @return whether the scan completed
      * @throws CorruptLogException if a batch or an index is damaged

@@ -18,9 +18,9 @@ import org.apache.kafka.common.config.ConfigException;
  * The settings for logins with OIDC tokens. No request can change them, because they make the node open URLs.
  *
  * <p>Immutable.
+ *
  * @param groupsClaim empty to ignore groups
  * @param scope empty if none is required
- *
  * @param jwksUrl empty to take it from the issuer's metadata
  * @param ca empty to trust the CAs of the system
  */

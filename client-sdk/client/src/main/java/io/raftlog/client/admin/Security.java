@@ -72,8 +72,8 @@ public interface Security {
 
     /**
      * Tells whether a user has a permission in the mode {@link SecurityMode#ENFORCE}, and why.
-     * @param user a user's name, or a principal; see {@link Acl#principalOf}
      *
+     * @param user a user's name, or a principal; see {@link Acl#principalOf}
      * @param host the IP address from which the user calls; if empty, only ACLs for every host apply
      */
     CompletableFuture<AccessDecision> explain(
