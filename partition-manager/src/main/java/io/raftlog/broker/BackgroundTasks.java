@@ -188,6 +188,7 @@ final class BackgroundTasks implements AutoCloseable {
                         admitted.isDone() ? consensus.majority().lost().stream().toList() : List.of());
         add(node.tasks().create("raft-ports", addresses::checkRaftPorts));
         add(node.tasks().create("client-ports", addresses::checkClientPorts), Trait.NEEDS_REGISTRATION);
+        add(node.tasks().create("budgets", node.budgetWatch()::sample));
         add(node.tasks().create("notices", new NoticeLog(node.notices()::all)::run));
         LevelRaiser raiser = new LevelRaiser(consensus.levels());
         add(

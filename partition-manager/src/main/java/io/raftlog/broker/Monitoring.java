@@ -12,6 +12,7 @@ import io.raftlog.broker.listener.network.HeaderLogin;
 import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.login.Logins;
 import io.raftlog.broker.metrics.BudgetMetrics;
+import io.raftlog.broker.metrics.BudgetWatch;
 import io.raftlog.broker.metrics.MetricsAccess;
 import io.raftlog.broker.metrics.MetricsPage;
 import io.raftlog.broker.metrics.NodeMetrics;
@@ -60,13 +61,14 @@ record Monitoring(HttpListener listener, NodeMetrics metrics, NodeSecurity secur
             NodeReadiness readiness,
             Handlers handlers,
             Storage storage,
+            BudgetWatch budgets,
             Logins logins,
             Authorizer authorizer) {
         SecurityMetrics.register(logins, metrics);
         listener.serve(READY, () -> completed(ready(readiness)));
         listener.serveRestricted(
                 "/metrics",
-                new MetricsPage(metrics, handlers, gate, storage.space())::render,
+                new MetricsPage(metrics, handlers, gate, storage.space(), budgets)::render,
                 new HeaderLogin("http", Optional.of(logins)),
                 new MetricsAccess(authorizer));
     }

@@ -277,8 +277,10 @@ public final class Node implements AutoCloseable {
                 node.config().transactions().maxBytes(),
                 () -> node.images().transactions().bytes()
                         + node.images().transactions().partitionBytes());
-        node.measure(
-                HeapShare.CONFIGS, () -> ConfigCapacity.usedBytes(node.images().latest()));
+        node.watch(
+                HeapShare.CONFIGS,
+                () -> ConfigCapacity.usedBytes(node.images().latest()),
+                "remove long settings of topics and groups, or raise the heap on every node");
         node.measure(HeapShare.REPLICAS, consensus.host()::replicaHeapBytes);
         node.measure(HeapShare.UNREPLICATED, consensus.host()::unreplicatedBytes);
         node.measure(HeapShare.PROPOSALS, consensus.host()::proposalBytes);

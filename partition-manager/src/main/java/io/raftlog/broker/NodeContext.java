@@ -9,7 +9,9 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.metrics.BudgetMetrics;
+import io.raftlog.broker.metrics.BudgetWatch;
 import io.raftlog.broker.metrics.SecurityMetrics;
+import io.raftlog.broker.runtime.BudgetPressure;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.NodeThreads;
 import io.raftlog.broker.runtime.PeriodicTasks;
@@ -50,6 +52,7 @@ record NodeContext(
         NodeThreads threads,
         PeriodicTasks tasks,
         NodeBudgets budgets,
+        BudgetWatch budgetWatch,
         NodeSecurity security,
         ServerTls tls,
         CompletableFuture<PeerPort> peerPort,
@@ -79,6 +82,11 @@ record NodeContext(
         var tasks = new PeriodicTasks(config.nodeId());
         notices.add(tasks::notices);
         notices.add(security::notices);
+        var budgetWatch = new BudgetWatch(config.nodeId());
+        budgetWatch.add(HeapShare.KAFKA_CONNECTIONS, budgets.kafkaConnections());
+        budgetWatch.add(HeapShare.GRPC_CONNECTIONS, budgets.grpcConnections());
+        budgetWatch.add(HeapShare.GRPC_CALLS, budgets.grpcCalls());
+        notices.add(budgetWatch::notices);
         if (security.hasKeys()) {
             resources.add(tasks.create("keys", security::refresh)).wake();
         }
@@ -96,6 +104,7 @@ record NodeContext(
                 resources.add(NodeThreads.start()),
                 tasks,
                 budgets,
+                budgetWatch,
                 security,
                 tls,
                 new CompletableFuture<>(),
@@ -117,6 +126,12 @@ record NodeContext(
     /** Like {@link #measure(HeapShare, LongSupplier)}, for a share that a setting can override. */
     void measure(HeapShare share, long limitBytes, LongSupplier usedBytes) {
         monitoring.ifPresent(port -> BudgetMetrics.register(share, limitBytes, usedBytes, port.metrics()));
+    }
+
+    /** Like {@link #measure(HeapShare, LongSupplier)}, and warns before a share without owners is full. */
+    void watch(HeapShare share, LongSupplier usedBytes, String hint) {
+        measure(share, usedBytes);
+        budgetWatch.add(() -> BudgetPressure.of(share.label(), share.bytes(), usedBytes.getAsLong(), hint));
     }
 
     void measure(String budget, Supplier<SlotPool.Usage> usage) {

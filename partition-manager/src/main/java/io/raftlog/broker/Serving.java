@@ -203,8 +203,8 @@ record Serving(
                 config.nodeId(),
                 config.addresses().raftAdvertised());
         node.monitoring()
-                .ifPresent(monitoring ->
-                        monitoring.serve(gate, readiness, handlers, storage, shared.logins(), node.authorizer()));
+                .ifPresent(monitoring -> monitoring.serve(
+                        gate, readiness, handlers, storage, node.budgetWatch(), shared.logins(), node.authorizer()));
         return new Serving(gate, readiness, nodeReports, clientAddresses, kafkaAddresses, incarnation);
     }
 

@@ -91,8 +91,14 @@ record Storage(
                 }))
                 .wake();
         node.measure(HeapShare.PRODUCERS, state::producerBytes);
-        node.measure(HeapShare.ABORTED_TRANSACTIONS, state::abortedBytes);
-        node.measure(HeapShare.SEGMENTS, () -> ReplicaStateLimits.segmentBytes(replicas));
+        node.watch(
+                HeapShare.ABORTED_TRANSACTIONS,
+                state::abortedBytes,
+                "delete old records with raftlog topic trim, or raise the heap on every node");
+        node.watch(
+                HeapShare.SEGMENTS,
+                () -> ReplicaStateLimits.segmentBytes(replicas),
+                "raise segment.bytes and segment.ms of topics with many segments, or raise the heap");
         var epochs = new DirectoryEpochs(new LocalDisk(), directory.raft(), directory.hasData());
         return new Storage(directory, generation, epochs, halts, failStop, space, replicas, state);
     }

@@ -2,6 +2,7 @@ package io.raftlog.budget;
 
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -365,6 +366,15 @@ public final class SlotPool {
     /** Raises the limit, unless it is already as high. */
     synchronized void raiseLimit(int to) {
         limit = Math.max(limit, to);
+    }
+
+    /** The principal or the address that has the most slots; empty if none is open. */
+    public synchronized String largestOwner() {
+        return byOwner.entrySet().stream()
+                .max(Comparator.comparingInt(owner -> owner.getValue().slots))
+                .map(Map.Entry::getKey)
+                .map(owner -> owner instanceof User user ? user.principal() : ((InetAddress) owner).getHostAddress())
+                .orElse("");
     }
 
     public synchronized Usage usage() {

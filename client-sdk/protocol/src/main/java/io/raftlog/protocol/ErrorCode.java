@@ -126,6 +126,11 @@ public enum ErrorCode {
             "The node has a slow disk, a broken link or stale metadata, so other nodes lead in its place."),
     PORT_UNREACHABLE(4020, false, NO_REQUEST, "A node is unreachable at its advertised address."),
     COORDINATOR_FAILED(4021, false, NO_REQUEST, "The group coordinator failed to start."),
+    BUDGET_SCARCE(
+            4025,
+            false,
+            NO_REQUEST,
+            "A budget of the node is nearly used up. Clients are slowed or refused when it is."),
     NO_MAJORITY(4030, false, NO_REQUEST, "The node has no contact with a majority of the nodes, so it is not ready."),
     LISTENER_MISSING(4031, false, NO_REQUEST, "The node lacks a listener that another node has."),
     MAJORITY_LOST(

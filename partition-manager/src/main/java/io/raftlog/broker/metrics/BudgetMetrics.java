@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The metrics of a node's budgets. No metric is labelled with a client address, because clients could then create any
+ * The metrics of a node's budgets. None of them is labelled with a client address, because clients could then create any
  * number of series.
  */
 public final class BudgetMetrics {

@@ -34,17 +34,20 @@ public final class MetricsPage {
     private final GroupHandler groups;
     private final ServingGate gate;
     private final DiskSpaceGuard space;
+    private final BudgetWatch budgets;
     private final Gauges gauges;
     private final GroupMeters groupMeters;
     private Query lastCompleted = new Query(System.nanoTime(), CompletableFuture.completedFuture(List.of()));
     private Query currentQuery = lastCompleted;
 
-    public MetricsPage(NodeMetrics metrics, Handlers handlers, ServingGate gate, DiskSpaceGuard space) {
+    public MetricsPage(
+            NodeMetrics metrics, Handlers handlers, ServingGate gate, DiskSpaceGuard space, BudgetWatch budgets) {
         this.metrics = metrics;
         this.handlers = handlers;
         this.groups = handlers.groups();
         this.gate = gate;
         this.space = space;
+        this.budgets = budgets;
         this.gauges = new Gauges(metrics.registry());
         this.groupMeters = new GroupMeters(gauges, metrics.registry());
     }
@@ -83,6 +86,7 @@ public final class MetricsPage {
             StatusGauges.ofCluster(gauges, status, cluster);
         }
         groupMeters.update(reports);
+        budgets.export(gauges);
         gauges.set(
                 "raftlog.in.flight.bytes",
                 "Bytes of produce requests in flight",

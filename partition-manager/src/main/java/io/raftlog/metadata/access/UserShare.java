@@ -28,6 +28,11 @@ public final class UserShare {
         return Math.max(0, free + Math.floorDiv(-(free + held), ALPHA + 1));
     }
 
+    /** Returns the lowest limit at which an owner may hold this much. The arguments are those of {@link #room}. */
+    public static long minLimit(long used, long held) {
+        return used + (held + ALPHA - 1) / ALPHA;
+    }
+
     /** Returns the owner after {@code user} has added to some state. The first owner stays. */
     public static String owner(String current, String user) {
         return current.equals(NO_OWNER) ? user : current;

@@ -148,6 +148,7 @@ final class KafkaErrors {
                     METADATA_BEHIND,
                     PORT_UNREACHABLE,
                     COORDINATOR_FAILED,
+                    BUDGET_SCARCE,
                     NOT_SENT,
                     RECOVERY_REFUSED,
                     MAJORITY_LOST,

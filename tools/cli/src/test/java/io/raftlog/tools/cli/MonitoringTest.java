@@ -73,6 +73,7 @@ class MonitoringTest {
             "budget_limit_bytes",
             "budget_used_bytes",
             "budget_waiting",
+            "budget_pressure",
             "budget_limit_slots",
             "budget_used_slots",
             "budget_evictions_total",

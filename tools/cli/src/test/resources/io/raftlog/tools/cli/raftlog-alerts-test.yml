@@ -10,10 +10,12 @@ tests:
   - {series: 'raftlog_group_lag_seconds{group="ledger",topic="payments",node="2"}', values: '0x8 0+15x200'}
   - {series: 'raftlog_metadata_leader{cluster="prod",node="1"}', values: '1x8 0x20'}
   - {series: 'raftlog_metadata_leader{cluster="prod",node="2"}', values: '0x9 1x20'}
+  - {series: 'raftlog_budget_limit_bytes{budget="requests",node="2"}', values: '100x80'}
+  - {series: 'raftlog_budget_used_bytes{budget="requests",node="2"}', values: '0x8 95x72'}
   - {series: 'raftlog_budget_limit_bytes{budget="offsets",node="2"}', values: '100x80'}
-  - {series: 'raftlog_budget_used_bytes{budget="offsets",node="2"}', values: '0x8 95x72'}
-  - {series: 'raftlog_budget_limit_bytes{budget="fetch_sessions",node="2"}', values: '100x80'}
-  - {series: 'raftlog_budget_used_bytes{budget="fetch_sessions",node="2"}', values: '100x80'}
+  - {series: 'raftlog_budget_used_bytes{budget="offsets",node="2"}', values: '100x80'}
+  - {series: 'raftlog_budget_pressure{budget="offsets",node="2"}', values: '0.5x80'}
+  - {series: 'raftlog_budget_pressure{budget="groups",holder="User:ci",node="2"}', values: '0.85x80'}
   - {series: 'raftlog_logins_total{result="failed",node="2"}', values: '0+15x80'}
   - {series: 'raftlog_logins_total{result="failed",node="3"}', values: '0x8 3x72'}
   - {series: 'raftlog_denials_total{enforced="false",node="2"}', values: '0+15x80'}
@@ -35,7 +37,10 @@ tests:
   - {eval_time: 10m, alertname: RaftlogHeapShareFull}
   - eval_time: 15m
     alertname: RaftlogHeapShareFull
-    exp_alerts: [{exp_labels: {severity: warning, budget: offsets, node: "2"}, exp_annotations: {summary: "node 2 has used over 90% of its heap for offsets", run: "raftlog cluster info -o wide"}}]
+    exp_alerts: [{exp_labels: {severity: warning, budget: requests, node: "2"}, exp_annotations: {summary: "node 2 has used over 90% of its heap for requests", run: "raftlog cluster info -o wide"}}]
+  - eval_time: 2m
+    alertname: RaftlogBudgetScarce
+    exp_alerts: [{exp_labels: {severity: warning, budget: groups, holder: "User:ci", node: "2"}, exp_annotations: {summary: "node 2 is running out of groups; User:ci holds most", run: "raftlog cluster health"}}]
   # A mistyped password on node 3 is no alert, and neither is what the mode observe lets pass.
   - eval_time: 15m
     alertname: RaftlogLoginsFail

@@ -43,9 +43,14 @@ groups:
     for: 30m
     labels: {severity: warning}
     annotations: {summary: "node {{ $labels.node }} will run out of disk space within a day, at the rate of the last 6 hours", run: "raftlog topic list -o wide"}
-  # Caches and Raft logs are left out, because they use whatever room they have.
+  - alert: RaftlogBudgetScarce
+    expr: raftlog_budget_pressure > 0.8
+    for: 1m
+    labels: {severity: warning}
+    annotations: {summary: "node {{ $labels.node }} is running out of {{ $labels.budget }}{{ with $labels.holder }}; {{ . }} holds most{{ end }}", run: "raftlog cluster health"}
+  # Any burst fills the memory for requests in flight, so only a lasting shortage is an alert.
   - alert: RaftlogHeapShareFull
-    expr: raftlog_budget_used_bytes{budget!~"fetch_sessions|unreplicated|replicas"} / raftlog_budget_limit_bytes > 0.9
+    expr: raftlog_budget_used_bytes{budget=~"requests|responses|peer_frames|recompression|proposals"} / raftlog_budget_limit_bytes > 0.9
     for: 10m
     labels: {severity: warning}
     annotations: {summary: "node {{ $labels.node }} has used over 90% of its heap for {{ $labels.budget }}", run: "raftlog cluster info -o wide"}
