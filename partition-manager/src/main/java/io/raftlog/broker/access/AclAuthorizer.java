@@ -45,8 +45,13 @@ import java.util.stream.Stream;
  * <p>Thread-safe.
  */
 public final class AclAuthorizer implements Authorizer {
-    /** How many permissions of one request get an audit line of their own. The others are counted in one line. */
+    /** How many denials of one request get an audit line of their own. The others are counted in one line. */
     static final int MAX_AUDITED = 16;
+
+    private static final Refusal THROTTLED = new Refusal(
+            ErrorCode.BUSY,
+            "this user asks for changes faster than the audit log takes them",
+            "try again shortly; dry runs and failed requests count too");
 
     /** An id with a UUID, which changes with each deployment. Group 1 is what precedes it. */
     private static final Pattern RANDOM_ID =
@@ -130,7 +135,7 @@ public final class AclAuthorizer implements Authorizer {
         Denials denials = Denials.among(
                 permissions.size() > 1 ? new LinkedHashSet<>(permissions) : permissions,
                 check::passes,
-                denied -> refusal(caller, denied, check.image, check.acls));
+                denied -> check.throttled ? THROTTLED : refusal(caller, denied, check.image, check.acls));
         check.finish();
         return denials;
     }
@@ -143,6 +148,7 @@ public final class AclAuthorizer implements Authorizer {
         private final MetadataImage image;
         private final AclIndex acls;
         private final Map<Result, Integer> results = new EnumMap<>(Result.class);
+        private boolean throttled;
 
         Check(Caller caller, String request, SecurityMode now, MetadataImage image) {
             this.caller = caller;
@@ -157,29 +163,42 @@ public final class AclAuthorizer implements Authorizer {
             boolean enforced = isEnforced(permission, now) && !superuser;
             Action action = Action.of(permission, image).orElse(null);
             if (action == null) {
-                // The topic may appear before the handler runs, so an unknown id must not pass. It is not audited,
+                // The topic may appear before the handler runs, so an unknown id must not pass. That is not audited,
                 // because the clients of a deleted or brand-new topic have done nothing wrong.
-                return !enforced;
+                if (enforced) {
+                    return false;
+                }
+                Action byId = Action.of(
+                        Acl.Operation.valueOf(permission.operation().name()),
+                        ResourceType.TOPIC,
+                        topicId(permission.resource()).orElseThrow().toString());
+                return !byId.isChange() || admitChange(Result.ALLOWED, byId, Optional.empty());
             }
             Optional<Acl> rule = superuser ? Optional.empty() : action.decide(Subject.of(caller), acls);
             if (superuser || isAllowing(rule)) {
-                if (action.isChange()) {
-                    audit(Result.ALLOWED, action, rule);
-                }
-                return true;
+                return !action.isChange() || admitChange(Result.ALLOWED, action, rule);
             }
-            audit(enforced ? Result.DENIED : Result.WOULD_DENY, action, rule);
             if (!enforced) {
                 observations.add(caller, action);
+                if (action.isChange()) {
+                    return admitChange(Result.WOULD_DENY, action, rule);
+                }
+            }
+            Result result = enforced ? Result.DENIED : Result.WOULD_DENY;
+            if (results.merge(result, 1, Integer::sum) <= MAX_AUDITED) {
+                audit.decided(caller, request, result, action, reason(rule));
             }
             return !enforced;
         }
 
-        private void audit(Result result, Action action, Optional<Acl> rule) {
-            if (results.merge(result, 1, Integer::sum) <= MAX_AUDITED) {
-                String reason = rule.map(AclTexts::arguments).orElse(result == Result.ALLOWED ? "superuser" : "no ACL");
-                audit.decided(caller, request, result, action, reason);
-            }
+        private boolean admitChange(Result result, Action action, Optional<Acl> rule) {
+            throttled =
+                    throttled || !audit.admitChange(caller, isSuperuser(caller), request, result, action, reason(rule));
+            return !throttled;
+        }
+
+        private String reason(Optional<Acl> rule) {
+            return rule.map(AclTexts::arguments).orElse(isSuperuser(caller) ? "superuser" : "no ACL");
         }
 
         void finish() {

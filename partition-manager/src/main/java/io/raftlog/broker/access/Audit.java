@@ -3,7 +3,7 @@ package io.raftlog.broker.access;
 /**
  * Receives the logins and the changes of a node for its audit log and its metrics. No argument may contain a secret.
  *
- * <p>Thread-safe. It is called on network threads, and must not block.
+ * <p>Thread-safe. It is called on network threads, and blocks only if changes outrun the disk.
  */
 public interface Audit {
     Audit NONE = new Audit() {};

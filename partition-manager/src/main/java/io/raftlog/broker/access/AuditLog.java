@@ -1,6 +1,9 @@
 package io.raftlog.broker.access;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import ch.qos.logback.core.encoder.JsonEscapeUtil;
+import io.raftlog.budget.TokenBuckets;
 import io.raftlog.protocol.Names;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,22 +17,33 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The audit log of a node: one JSON line for each login, refusal and change. An event is written at once, and its
  * repetitions within a minute become one more line with their count.
  *
- * <p>Callers must not be able to push evidence out of the log. So the events of one source beyond {@link
- * #MAX_REFUSALS_PER_SOURCE} and {@link #MAX_SUCCESSES_PER_SOURCE} in a minute are only counted, and refusals cannot take
- * the room of logins and changes. What does not fit is counted in a line of its own.
+ * <p>Callers must not be able to push evidence out of the log. So the refusals and logins of one source beyond {@link
+ * #MAX_REFUSALS_PER_SOURCE} and {@link #MAX_LOGINS_PER_SOURCE} in a minute are only counted, and so is what does not fit
+ * into the queue. A change is never omitted: a source that asks for too many is {@linkplain #admitChange throttled}.
  *
- * <p>Thread-safe. Only {@link #write} and {@link #close} block.
+ * <p>Thread-safe. {@link #write} and {@link #close} block, and so does a change that fills the queue.
  */
 public final class AuditLog implements Audit, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
+
     static final Duration WINDOW = Duration.ofMinutes(1);
     static final int MAX_REFUSALS_PER_SOURCE = 100;
-    /** The limit of logins, and of allowed requests. Any user can make them distinct, with client ids or dry runs. */
-    static final int MAX_SUCCESSES_PER_SOURCE = 400;
+    /** Any user can make its logins distinct, with client ids. */
+    static final int MAX_LOGINS_PER_SOURCE = 400;
+
+    /** The lines of about 30,000 changes. */
+    static final int CHANGE_BURST_BYTES = 8 << 20;
+
+    /** At this rate one source needs an hour to rotate a line out of the {@link AuditFile}. */
+    static final int CHANGE_BYTES_PER_SECOND = 16 << 10;
 
     /** The limit of distinct events in a window, and of lines that wait. Refusals have half of it as their limit. */
     static final int MAX_EVENTS = 2_000;
@@ -63,8 +77,11 @@ public final class AuditLog implements Audit, AutoCloseable {
         void append(String lines) throws IOException;
     }
 
-    /** @param details the further fields, as alternating names and values */
-    private record Event(Result result, String principal, String address, List<String> details) {}
+    /**
+     * @param isChange whether something has changed, or may change now
+     * @param details the further fields, as alternating names and values
+     */
+    private record Event(Result result, boolean isChange, String principal, String address, List<String> details) {}
 
     /** @param kind the result, or {@code DENIED} for all refusals */
     private record Source(String name, Result kind) {}
@@ -82,6 +99,7 @@ public final class AuditLog implements Audit, AutoCloseable {
 
     private final Map<Source, Integer> linesBySource = new HashMap<>();
     private final Map<Result, Long> totals = new EnumMap<>(Result.class);
+    private final TokenBuckets<String> changeBytes;
     private List<Line> waiting = new ArrayList<>();
     private Instant windowStart = Instant.EPOCH;
     private int refusalsInWindow;
@@ -89,6 +107,11 @@ public final class AuditLog implements Audit, AutoCloseable {
     private long lostAndReported;
 
     public AuditLog(int nodeId, InstantSource clock, Sink sink) {
+        this(nodeId, clock, System::nanoTime, sink);
+    }
+
+    AuditLog(int nodeId, InstantSource clock, LongSupplier nanoTime, Sink sink) {
+        this.changeBytes = new TokenBuckets<>(CHANGE_BURST_BYTES, CHANGE_BYTES_PER_SECOND, nanoTime);
         this.nodeId = nodeId;
         this.clock = clock;
         this.sink = sink;
@@ -111,13 +134,65 @@ public final class AuditLog implements Audit, AutoCloseable {
 
     @Override
     public void changed(Caller caller, String request, String what) {
-        add(caller, Result.CHANGED, 1, "request", request, "change", what);
+        Event event = event(caller, Result.CHANGED, true, "request", request, "change", what);
+        synchronized (this) {
+            // These lines are never merged, because their order matters.
+            waiting.add(new Line(clock.instant(), event, 1));
+            totals.merge(Result.CHANGED, 1L, Long::sum);
+        }
+        writeSoon();
     }
 
+    /**
+     * Records that a caller may create, alter or delete something. Dry runs and failing requests cost a caller nothing,
+     * so each source has a rate.
+     *
+     * @param exempt whether the caller is never throttled
+     * @return false if nothing was recorded, so that the change must not be made
+     */
+    boolean admitChange(Caller caller, boolean exempt, String request, Result result, Action action, String rule) {
+        Event event = event(caller, result, true, details(request, action, rule));
+        synchronized (this) {
+            if (!countRepetition(event, 1)) {
+                var line = new Line(clock.instant(), event, 1);
+                if (!exempt
+                        && !changeBytes.tryAcquire(
+                                sourceOf(caller), format(line).getBytes(UTF_8).length)) {
+                    return false;
+                }
+                enqueue(line, repetitions.size() < MAX_EVENTS);
+            }
+            totals.merge(result, 1L, Long::sum);
+        }
+        writeSoon();
+        return true;
+    }
+
+    /** A change cannot be dropped, so its own thread empties a queue that is filling up. */
+    private void writeSoon() {
+        boolean isFillingUp;
+        synchronized (this) {
+            isFillingUp = waiting.size() >= MAX_EVENTS / 4;
+        }
+        if (isFillingUp) {
+            try {
+                write(/* closing= */ false);
+            } catch (UncheckedIOException e) {
+                LOG.debug("the writer's next call reports the lost lines", e);
+            }
+        }
+        wake.run();
+    }
+
+    /** Records a permission that the caller lacks. */
     void decided(Caller caller, String request, Result result, Action action, String rule) {
+        add(caller, result, 1, details(request, action, rule));
+    }
+
+    private static String[] details(String request, Action action, String rule) {
         String operation = AclTexts.word(action.operation());
         String resource = AclTexts.word(action.type()) + ":" + action.name();
-        add(caller, result, 1, "request", request, "operation", operation, "resource", resource, "rule", rule);
+        return new String[] {"request", request, "operation", operation, "resource", resource, "rule", rule};
     }
 
     /** Counts the decisions of a request that get no line of their own. */
@@ -126,13 +201,20 @@ public final class AuditLog implements Audit, AutoCloseable {
     }
 
     private void add(Caller caller, Result result, int count, String... details) {
+        if (add(event(caller, result, false, details), sourceOf(caller), count)) {
+            wake.run();
+        }
+    }
+
+    private static String sourceOf(Caller caller) {
+        return caller.isAnonymous() ? caller.address().getHostAddress() : caller.principal();
+    }
+
+    private static Event event(Caller caller, Result result, boolean isChange, String... details) {
         List<String> fields = new ArrayList<>(List.of("listener", caller.listener(), "client_id", caller.clientId()));
         fields.addAll(List.of(details));
         fields.replaceAll(text -> truncated(text, result == Result.CHANGED ? MAX_CHANGE_LENGTH : MAX_FIELD_LENGTH));
-        var event = new Event(result, caller.principal(), caller.address().getHostAddress(), fields);
-        if (add(event, caller.isAnonymous() ? event.address() : event.principal(), count)) {
-            wake.run();
-        }
+        return new Event(result, isChange, caller.principal(), caller.address().getHostAddress(), fields);
     }
 
     private static String truncated(String text, int maxLength) {
@@ -144,18 +226,18 @@ public final class AuditLog implements Audit, AutoCloseable {
         Result result = original.result();
         totals.merge(result, (long) count, Long::sum);
         boolean refusal = result.isRefusal();
-        // Changes are never merged, because their order matters. So only the waiting lines limit them.
-        boolean merged = result != Result.CHANGED;
         var source = new Source(sourceName, refusal ? Result.DENIED : result);
-        boolean omitted = merged
-                && !repetitions.containsKey(original)
-                && linesBySource.getOrDefault(source, 0)
-                        >= (refusal ? MAX_REFUSALS_PER_SOURCE : MAX_SUCCESSES_PER_SOURCE);
+        boolean omitted = !repetitions.containsKey(original)
+                && linesBySource.getOrDefault(source, 0) >= (refusal ? MAX_REFUSALS_PER_SOURCE : MAX_LOGINS_PER_SOURCE);
         Event event = omitted
                 ? new Event(
-                        result, original.principal(), original.address(), List.of("omitted", "too many in a minute"))
+                        result,
+                        false,
+                        original.principal(),
+                        original.address(),
+                        List.of("omitted", "too many in a minute"))
                 : original;
-        if (repetitions.computeIfPresent(event, (same, earlier) -> earlier + count) != null) {
+        if (countRepetition(event, count)) {
             return false;
         }
         int limit = refusal ? MAX_EVENTS / 2 : MAX_EVENTS;
@@ -164,21 +246,28 @@ public final class AuditLog implements Audit, AutoCloseable {
             lost += count;
             return false;
         }
-        if (merged && fitsWindow) {
-            windowStart = repetitions.isEmpty() ? clock.instant() : windowStart;
-            repetitions.put(event, 0L);
-        }
-        if (merged) {
-            linesBySource.merge(source, 1, Integer::sum);
-        }
+        linesBySource.merge(source, 1, Integer::sum);
         refusalsInWindow += refusal ? 1 : 0;
-        waiting.add(new Line(clock.instant(), event, count));
+        enqueue(new Line(clock.instant(), event, count), fitsWindow);
         return waiting.size() == 1;
+    }
+
+    /** Returns false if the window does not have the event. */
+    private boolean countRepetition(Event event, int count) {
+        return repetitions.computeIfPresent(event, (same, earlier) -> earlier + count) != null;
+    }
+
+    private void enqueue(Line line, boolean fitsWindow) {
+        if (fitsWindow) {
+            windowStart = repetitions.isEmpty() ? line.time() : windowStart;
+            repetitions.put(line.event(), 0L);
+        }
+        waiting.add(line);
     }
 
     /**
      * Writes the lines that are due, and returns when to call it again. If the sink fails, it throws, and the lines count
-     * as lost.
+     * as lost. Those of changes then go to the node's log.
      */
     public Duration write() {
         write(/* closing= */ false);
@@ -213,6 +302,10 @@ public final class AuditLog implements Audit, AutoCloseable {
                 synchronized (this) {
                     lost += lines.stream().mapToLong(Line::count).sum();
                 }
+                lines.stream()
+                        .filter(line -> line.event().isChange())
+                        .forEach(line -> LOG.warn(
+                                "not in the audit log: {}", format(line).strip()));
                 throw new UncheckedIOException("cannot write the audit log: " + e, e);
             }
         }

@@ -12,7 +12,7 @@ import java.util.Set;
 /**
  * Decides what a caller may do.
  *
- * <p>Thread-safe. It runs on network threads for every request, and must not block.
+ * <p>Thread-safe. It runs on network threads for every request, and blocks only as {@link Audit} does.
  */
 @FunctionalInterface
 public interface Authorizer {

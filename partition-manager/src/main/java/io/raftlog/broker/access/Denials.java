@@ -1,5 +1,6 @@
 package io.raftlog.broker.access;
 
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.Collection;
 import java.util.Collections;
@@ -60,5 +61,10 @@ public final class Denials {
     /** Returns the refusal for the first denied permission. There must be one. */
     public Refusal first() {
         return refusal(permissions.iterator().next());
+    }
+
+    /** Whether the request is refused only for now, because the audit log cannot take its changes. */
+    public boolean isThrottled() {
+        return !isEmpty() && first().code() == ErrorCode.BUSY;
     }
 }

@@ -70,6 +70,9 @@ public final class Api {
             if (notReady.isPresent()) {
                 return endpoint.refuse(request, notReady.get());
             }
+            if (denials.isThrottled()) {
+                return endpoint.refuse(request, denials.first());
+            }
             return denials.isEmpty()
                     ? endpoint.handle(caller, request)
                     : endpoint.handleDenied(caller, request, denials);

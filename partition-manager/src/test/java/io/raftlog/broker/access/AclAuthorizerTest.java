@@ -149,6 +149,18 @@ class AclAuthorizerTest {
     }
 
     @Test
+    void aChangeThatPassesOnlyInObserveIsAuditedAfterAnyNumberOfOthers() {
+        mode = SecurityMode.OBSERVE;
+        authorizer.check(
+                SHOP,
+                "DeleteTopics",
+                IntStream.range(0, 1_000).mapToObj(i -> DELETE.topic("t" + i)).toList());
+        audit.close();
+
+        assertThat(lines).hasSize(1_000).last().asString().contains("would_deny", "topic:t999");
+    }
+
+    @Test
     void theSuggestionsAllowWhatWasObservedAndNoMore() {
         mode = SecurityMode.OBSERVE;
         add(Acls.of("deny read topic payroll"));

@@ -72,12 +72,19 @@ final class RequestAccess {
 
     /** Like {@link #check}, with a message that names the permission and the command that grants it. */
     ApiError explain(Permission permission) {
-        if (denials.get() >= MAX_AUDITED_DENIALS) {
-            return allows(permission) ? ApiError.NONE : denied(permission, null);
+        if (denials.get() >= MAX_AUDITED_DENIALS && !allows(permission)) {
+            return denied(permission, null);
         }
         Denials denied = api.authorizer().check(caller, request, List.of(permission));
         if (denied.isEmpty()) {
             return ApiError.NONE;
+        }
+        if (denied.isThrottled()) {
+            return new ApiError(
+                    permission.resource() instanceof Resource.Group
+                            ? Errors.COORDINATOR_LOAD_IN_PROGRESS
+                            : Errors.THROTTLING_QUOTA_EXCEEDED,
+                    KafkaErrors.message(denied.first()));
         }
         denials.incrementAndGet();
         return denied(permission, KafkaErrors.message(denied.first()));
