@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.access.IneffectiveAcls;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.BatchValidation;
 import io.raftlog.broker.api.ClientQuotas;
@@ -66,6 +67,7 @@ import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.ListenerInfo;
 import io.raftlog.protocol.v1.NodeSecurityStatus;
 import io.raftlog.raft.PeerPort;
+import io.raftlog.tls.TlsFiles;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -455,6 +457,9 @@ record Serving(
                         node.security().hasKeys(),
                         node.security()::mode,
                         node.authorizer(),
+                        new IneffectiveAcls(
+                                config.tls().files().flatMap(TlsFiles::clientCa).isPresent(),
+                                config.tls().principalMapper()),
                         node.audit()),
                 new SecurityStatusHandler(metadata, securityPeers, node.authorizer()));
     }

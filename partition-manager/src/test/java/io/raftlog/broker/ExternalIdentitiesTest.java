@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -84,6 +85,19 @@ class ExternalIdentitiesTest {
             addRule(Acl.PermissionType.DENY, principal);
             assertThat(describeTopic(client)).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
         }
+    }
+
+    @Test
+    void aRuleForASubjectThatIsMappedToAnotherNameIsRefused() {
+        var request =
+                AlterAclsRequest.newBuilder().addAdd(SecurityProtos.toProto(SecuredKafkaPort.aclOf("CN=svc-Shop")));
+
+        assertThat(cluster.client(1)
+                        .security()
+                        .alterAcls(request.build())
+                        .getError()
+                        .getMessage())
+                .endsWith("logs in as \"shop\"");
     }
 
     @Test
@@ -172,6 +186,10 @@ class ExternalIdentitiesTest {
         settings.put("security.superusers", "CN=ops,O=corp; ann,Group:admins");
 
         assertThat(NodeConfig.of(settings).superusers()).containsExactly("CN=ops,O=corp", "ann", "Group:admins");
+        for (String mixed : List.of("alice,CN=ops", "CN=ops,alice", "User:CN=a,User:CN=b", "CN=ops, O=corp")) {
+            settings.put("security.superusers", mixed);
+            assertThatThrownBy(() -> NodeConfig.of(settings)).hasMessageContaining("is not one subject");
+        }
     }
 
     private NodeSecurity security() throws NodeStartException {

@@ -282,10 +282,12 @@ public final class AclAuthorizer implements Authorizer {
     public ExplainAccessResponse explain(ExplainAccessRequest request) {
         Action action = action(request.getOperation(), request.getResourceType(), request.getResourceName());
         var response = ExplainAccessResponse.newBuilder().setMode(SecurityProtos.toProto(mode.get()));
-        if (superusers.contains(request.getPrincipal())) {
+        Set<String> aliases = Set.copyOf(request.getAliasesList());
+        if (superusers.contains(request.getPrincipal()) || !Collections.disjoint(aliases, superusers)) {
             return response.setAllowed(true).setSuperuser(true).build();
         }
-        Optional<Acl> rule = action.decide(Subject.of(request.getPrincipal(), request.getHost()), index(images.get()));
+        Optional<Acl> rule =
+                action.decide(Subject.of(request.getPrincipal(), aliases, request.getHost()), index(images.get()));
         rule.map(SecurityProtos::toProto).ifPresent(response::setRule);
         return response.setAllowed(isAllowing(rule))
                 .setHint(isAllowing(rule) ? "" : AclTexts.remedy(request.getPrincipal(), action, rule))
@@ -306,11 +308,11 @@ public final class AclAuthorizer implements Authorizer {
     /** Returns what this node has seen in the mode {@code observe}, without the permissions granted since. */
     public NodeSecurityStatus.Builder observed() {
         AclIndex index = index(images.get());
-        return observations.report(seen -> isAllowing(decide(seen, index)));
+        return observations.report((seen, aliases) -> isAllowing(decide(seen, aliases, index)));
     }
 
-    private static Optional<Acl> decide(Observation seen, AclIndex index) {
-        Subject subject = Subject.of(seen.getPrincipal(), seen.getAddress());
+    private static Optional<Acl> decide(Observation seen, Set<String> aliases, AclIndex index) {
+        Subject subject = Subject.of(seen.getPrincipal(), aliases, seen.getAddress());
         Action action = action(seen.getOperation(), seen.getResourceType(), seen.getResourceName());
         // IdempotentWrite is how Observations records the need to write to any topic.
         return (action.operation() == Acl.Operation.IDEMPOTENT_WRITE
@@ -332,9 +334,11 @@ public final class AclAuthorizer implements Authorizer {
             var index = new AclIndex(acls);
             observed.stream()
                     .filter(seen -> isIncludedInOthers(seen) == includedInOthers
-                            && decide(seen, index).isEmpty())
+                            && decide(seen, Set.of(), index).isEmpty())
                     .map(AclAuthorizer::allowing)
-                    .filter(acl -> AccessRules.check(acl).isEmpty() && !givesStrangersControl(acl))
+                    .filter(acl -> AccessRules.check(acl).isEmpty()
+                            && IneffectiveAcls.checkResource(acl).isEmpty()
+                            && !givesStrangersControl(acl))
                     .forEach(suggested::add);
         }
         return suggested;

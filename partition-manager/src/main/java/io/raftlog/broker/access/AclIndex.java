@@ -41,7 +41,11 @@ final class AclIndex {
 
         /** @param host an IP address, or any other text for none */
         static Subject of(String principal, String host) {
-            return new Subject(principal, Set.of(), parseAddress(host).orElse(null));
+            return of(principal, Set.of(), host);
+        }
+
+        static Subject of(String principal, Set<String> aliases, String host) {
+            return new Subject(principal, aliases, parseAddress(host).orElse(null));
         }
     }
 
@@ -195,7 +199,7 @@ final class AclIndex {
     }
 
     /** Addresses are compared by value, because an IPv6 address has many spellings. */
-    private static Optional<InetAddress> parseAddress(String host) {
+    static Optional<InetAddress> parseAddress(String host) {
         if (!IP_ADDRESS.matcher(host).matches()) {
             return Optional.empty();
         }

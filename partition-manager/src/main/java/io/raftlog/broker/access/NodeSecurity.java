@@ -30,6 +30,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,7 @@ public final class NodeSecurity implements PeerSecurity {
     private final InstantSource clock;
     private final Optional<NodeKeys> keys;
     private final ModeFile file;
+    private final Function<String, Optional<String>> principalMapper;
     private final List<Consumer<SecurityMode>> listeners = new CopyOnWriteArrayList<>();
 
     private volatile ModeFile.Content inForce;
@@ -71,6 +73,7 @@ public final class NodeSecurity implements PeerSecurity {
         this.clock = clock;
         this.keys = keys;
         this.file = file;
+        this.principalMapper = config.tls().principalMapper();
         this.inForce = inForce;
     }
 
@@ -251,7 +254,7 @@ public final class NodeSecurity implements PeerSecurity {
     public Optional<String> userOf(CertificateIdentity.External holder) {
         return holder.spiffeId()
                 .filter(id -> !holder.hasCommonName())
-                .or(() -> config.tls().userOf(holder.subject()));
+                .or(() -> principalMapper.apply(holder.subject()));
     }
 
     /** See {@link NodeKeys#expiries}. Empty without keys. */

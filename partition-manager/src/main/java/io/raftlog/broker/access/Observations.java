@@ -13,7 +13,8 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.Set;
+import java.util.function.BiPredicate;
 
 /**
  * What a node has seen in the mode {@code observe}: the clients that are plain or anonymous, and the permissions that
@@ -41,6 +42,10 @@ final class Observations {
     private final Map<Client, Long> clients = new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
 
     private final Map<String, Map<Action, Seen>> actionsByPrincipal = new HashMap<>();
+
+    /** The aliases of the latest caller of each principal in {@link #actionsByPrincipal}. */
+    private final Map<String, Set<String>> aliases = new HashMap<>();
+
     private int actions;
     private long lastLossMs = Long.MIN_VALUE;
 
@@ -85,13 +90,14 @@ final class Observations {
             }
             actions++;
         }
+        aliases.put(caller.principal(), caller.aliases());
         actionsByPrincipal
                 .computeIfAbsent(caller.principal(), principal -> new HashMap<>())
                 .put(action, new Seen(caller.address(), before == null ? 1 : before.count() + 1, clock.millis()));
     }
 
     /** Returns the observations. Those that are old or granted are forgotten, which makes room for others. */
-    synchronized NodeSecurityStatus.Builder report(Predicate<Observation> granted) {
+    synchronized NodeSecurityStatus.Builder report(BiPredicate<Observation, Set<String>> granted) {
         long oldestMs = clock.millis() - RETENTION.toMillis();
         var report =
                 NodeSecurityStatus.newBuilder().setIncomplete(lastLossMs > clock.millis() - LOSS_RETENTION.toMillis());
@@ -105,13 +111,15 @@ final class Observations {
                 .setLastSeenMs(lastMs)));
         actionsByPrincipal.forEach((principal, known) -> known.entrySet().removeIf(entry -> {
             Observation observation = observation(principal, entry.getKey(), entry.getValue());
-            boolean obsolete = observation.getLastSeenMs() < oldestMs || granted.test(observation);
+            boolean obsolete = observation.getLastSeenMs() < oldestMs
+                    || granted.test(observation, aliases.getOrDefault(principal, Set.of()));
             if (!obsolete) {
                 report.addObservations(observation);
             }
             return obsolete;
         }));
         actionsByPrincipal.values().removeIf(Map::isEmpty);
+        aliases.keySet().retainAll(actionsByPrincipal.keySet());
         actions = report.getObservationsCount();
         return report;
     }

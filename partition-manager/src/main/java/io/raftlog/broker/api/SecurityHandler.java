@@ -8,6 +8,7 @@ import io.raftlog.broker.access.Audit;
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.Denials;
+import io.raftlog.broker.access.IneffectiveAcls;
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.runtime.RequestException;
@@ -34,11 +35,14 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +60,7 @@ public final class SecurityHandler {
     private final boolean hasKeys;
     private final Supplier<SecurityMode> modeInForce;
     private final Authorizer authorizer;
+    private final IneffectiveAcls ineffective;
     private final Audit audit;
 
     /** @param modeInForce the mode by which {@code authorizer} decides */
@@ -65,12 +70,14 @@ public final class SecurityHandler {
             boolean hasKeys,
             Supplier<SecurityMode> modeInForce,
             Authorizer authorizer,
+            IneffectiveAcls ineffective,
             Audit audit) {
         this.metadata = metadata;
         this.peers = peers;
         this.hasKeys = hasKeys;
         this.modeInForce = modeInForce;
         this.authorizer = authorizer;
+        this.ineffective = ineffective;
         this.audit = audit;
     }
 
@@ -82,6 +89,23 @@ public final class SecurityHandler {
     /** Returns a state that includes every change that was committed before this call. */
     public CompletableFuture<AccessImage> read() {
         return metadata.freshImage().thenApply(MetadataImage::access);
+    }
+
+    /** Returns why an ACL cannot be added: it is invalid, or no request can match it. */
+    public Optional<Refusal> checkNew(Acl acl) {
+        return AccessRules.check(acl).or(() -> ineffective.check(acl, this::isStoredUser));
+    }
+
+    private Optional<Refusal> checkNewAcls(ChangeAccess change) {
+        String newUser = change.getCreateUser().getName();
+        Predicate<String> isUser = name -> isStoredUser(name) || (change.hasCreateUser() && name.equals(newUser));
+        return Stream.concat(change.getCreateUser().getAclsList().stream(), change.getAlterAcls().getAddList().stream())
+                .flatMap(acl -> ineffective.check(SecurityProtos.fromProto(acl), isUser).stream())
+                .findFirst();
+    }
+
+    private boolean isStoredUser(String name) {
+        return metadata.image().access().user(name).isPresent();
     }
 
     /** Creates a user together with its ACLs, or nothing. */
@@ -307,7 +331,9 @@ public final class SecurityHandler {
             }
         }
         Command command = Commands.changeAccess(UUID.randomUUID(), change);
-        Refusal invalid = AccessRules.check(command.getAccess()).orElse(null);
+        Refusal invalid = AccessRules.check(command.getAccess())
+                .or(() -> checkNewAcls(command.getAccess()))
+                .orElse(null);
         if (invalid != null) {
             return new RequestException(invalid).toFuture();
         }

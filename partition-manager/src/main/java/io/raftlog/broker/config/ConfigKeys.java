@@ -191,6 +191,7 @@ public final class ConfigKeys {
                     SUPERUSERS,
                     STRING,
                     "",
+                    ConfigRules.users(),
                     MEDIUM,
                     "Users and groups to whom no ACL applies, whatever their kind of login:"
                             + " alice;Group:ops;CN=ops,O=corp. Give all nodes the same list. Who can read"

@@ -17,6 +17,9 @@ import org.apache.kafka.common.config.ConfigException;
 final class ConfigRules {
     private static final Pattern CLUSTER_ID = Pattern.compile("[a-zA-Z0-9._-]{1,64}");
 
+    private static final String RDN = "[\\w.]+=(?:\\\\.|[^,\\\\])*+";
+    private static final Pattern SUBJECT = Pattern.compile("(?:User:|Group:)?" + RDN + "(?:," + RDN + ")*");
+
     private ConfigRules() {}
 
     static ConfigDef.Validator clusterId() {
@@ -88,6 +91,17 @@ final class ConfigRules {
                 "host:port,..",
                 value -> split(value)
                         .forEach(address -> NodeAddress.parse(address).requireDialable()));
+    }
+
+    static ConfigDef.Validator users() {
+        return rule("user;user;..", value -> {
+            for (String user : splitUsers(value)) {
+                if (user.contains(",") && !SUBJECT.matcher(user).matches()) {
+                    throw new IllegalArgumentException(
+                            "\"" + user + "\" is not one subject without spaces after its commas");
+                }
+            }
+        });
     }
 
     static ConfigDef.Validator hosts() {

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 
@@ -139,13 +140,16 @@ public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> ex
         }
     }
 
-    /** Maps the subject of a certificate to a user; empty if no rule matches. */
-    public Optional<String> userOf(String subject) {
-        try {
-            return Optional.of(SslPrincipalMapper.fromRules(principalRules).getName(subject));
-        } catch (IOException | IllegalArgumentException noRuleApplies) {
-            return Optional.empty();
-        }
+    /** Compiles the rules. The result maps the subject of a certificate to a user, or to empty if no rule matches. */
+    public Function<String, Optional<String>> principalMapper() {
+        SslPrincipalMapper mapper = SslPrincipalMapper.fromRules(principalRules);
+        return subject -> {
+            try {
+                return Optional.of(mapper.getName(subject));
+            } catch (IOException | IllegalArgumentException noRuleApplies) {
+                return Optional.empty();
+            }
+        };
     }
 
     private static Optional<TlsFiles.Pair> pair(

@@ -203,6 +203,23 @@ class AclAuthorizerTest {
     }
 
     @Test
+    void whatAGroupIsGrantedIsNoLongerMissing() {
+        mode = SecurityMode.OBSERVE;
+        authorizer.check(SHOP.loggedIn("User:ann", false, Set.of("Group:hr")), "Request", topics(1));
+
+        add(new Acl(
+                "Group:hr",
+                "*",
+                Acl.Operation.READ,
+                Acl.PermissionType.ALLOW,
+                Acl.ResourceType.TOPIC,
+                "t0",
+                Acl.PatternType.LITERAL));
+
+        assertThat(authorizer.observed().getObservationsList()).isEmpty();
+    }
+
+    @Test
     void noSuggestionLetsStrangersChangeUsersOrQuotas() {
         mode = SecurityMode.OBSERVE;
         Permission alterConfigs = Permission.Operation.ALTER_CONFIGS.cluster();

@@ -7,6 +7,7 @@ import io.raftlog.broker.access.AclAuthorizer;
 import io.raftlog.broker.access.Audit;
 import io.raftlog.broker.access.AuditLog;
 import io.raftlog.broker.access.Authorizer;
+import io.raftlog.broker.access.IneffectiveAcls;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.NodeLevels;
@@ -248,6 +249,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         /* hasKeys= */ false,
                         () -> images.latest().access().mode(),
                         Authorizer.ALLOW_ALL,
+                        new IneffectiveAcls(false, Optional::of),
                         Audit.NONE),
                 new SecurityStatusHandler(
                         metadata,

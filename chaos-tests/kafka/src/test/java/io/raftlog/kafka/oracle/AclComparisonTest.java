@@ -55,6 +55,7 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.CreateAclsRequest;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
@@ -175,7 +176,7 @@ class AclComparisonTest {
                                             new ResourcePattern(ResourceType.TOPIC, "*", PatternType.LITERAL),
                                             new ResourcePattern(ResourceType.TOPIC, "pay", PatternType.LITERAL),
                                             new ResourcePattern(ResourceType.TOPIC, "pay", PatternType.PREFIXED),
-                                            new ResourcePattern(ResourceType.TOPIC, "*", PatternType.PREFIXED))),
+                                            new ResourcePattern(ResourceType.TOPIC, "x", PatternType.PREFIXED))),
                             new AccessControlEntry(
                                     pick(random, List.of("User:" + SecuredBroker.USER, "User:*", "User:mallory")),
                                     pick(random, List.of("*", "*", "127.0.0.1", "10.0.0.1")),
@@ -234,8 +235,6 @@ class AclComparisonTest {
                 valid.get().setResourceType(ResourceType.USER.code()).setOperation(AclOperation.CREATE_TOKENS.code()),
                 valid.get().setResourceType(ResourceType.CLUSTER.code()),
                 valid.get().setResourceName(""),
-                valid.get().setPrincipal("Team:bob"),
-                valid.get().setResourceName("*").setResourcePatternType(PatternType.PREFIXED.code()),
                 valid.get().setOperation(AclOperation.UNKNOWN.code()),
                 valid.get().setPrincipal("bob"),
                 valid.get().setResourcePatternType(PatternType.MATCH.code()),
@@ -254,6 +253,24 @@ class AclComparisonTest {
         compareAsAdmin(deleteAcls(filters.get(0), filters.get(1), filters.get(2)));
         compareAsAdmin(describeAcls(new AclBindingFilter(ResourcePatternFilter.ANY, ofBob)));
         assertThat(differences).isEmpty();
+    }
+
+    @Test
+    void onlyKafkaStoresAnAclThatMatchesNothing() {
+        Supplier<AclCreation> valid =
+                () -> CreateAclsRequest.aclCreation(topic(READ).allow("nobody"));
+        for (AclCreation acl : List.of(
+                valid.get().setPrincipal("Team:bob"),
+                valid.get().setHost("localhost"),
+                valid.get().setResourceName("*").setResourcePatternType(PatternType.PREFIXED.code()))) {
+            var request = new CreateAclsRequestData().setCreations(List.of(acl));
+
+            kafka.require(request, 3);
+            kafka.require(deleteAcls(CreateAclsRequest.aclBinding(acl).toFilter()), 3);
+            assertThat(raftlog.send("CreateAcls", raftlog.admin.control, request, 3)
+                            .firstError())
+                    .isEqualTo(Errors.INVALID_REQUEST);
+        }
     }
 
     @Test

@@ -323,6 +323,11 @@
   raftlog: has `producer_byte_rate` and `consumer_byte_rate`, and refuses the others by name
   reason: each user has a share of a node's [budgets](../design/budgets.md) instead
 
+- subject: an ACL that no request can match
+  kafka: stores it
+  raftlog: "refuses it with `INVALID_REQUEST`: an unknown type of principal, a subject that no login has, a host that is no IP address, an illegal topic name, or an operation that the resource lacks"
+  reason: a rule that seems to deny must deny
+
 - subject: number and names of users, ACLs and quotas
   kafka: has no limit on their numbers, and takes any name
   raftlog: has at most 10,000 users, 20,000 ACLs and 10,000 quotas. A name has at most 255 bytes and no control characters, and no user is named `*` or `ANONYMOUS`

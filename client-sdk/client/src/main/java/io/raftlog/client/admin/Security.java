@@ -74,10 +74,16 @@ public interface Security {
      * Tells whether a user has a permission in the mode {@link SecurityMode#ENFORCE}, and why.
      *
      * @param user a user's name, or a principal; see {@link Acl#principalOf}
+     * @param aliases more principals of the same login, such as {@code Group:hr} or a certificate's SPIFFE id
      * @param host the IP address from which the user calls; if empty, only ACLs for every host apply
      */
     CompletableFuture<AccessDecision> explain(
-            String user, String host, Acl.Operation operation, Acl.ResourceType type, String resourceName);
+            String user,
+            Collection<String> aliases,
+            String host,
+            Acl.Operation operation,
+            Acl.ResourceType type,
+            String resourceName);
 
     /** Changes a quota. Rates are in bytes per second. An empty rate stays as it is, and 0 removes the limit. */
     CompletableFuture<Void> alterQuota(

@@ -3,7 +3,6 @@ package io.raftlog.broker.listener.kafka;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.SecurityHandler;
 import io.raftlog.broker.group.hosted.KafkaGroups;
-import io.raftlog.metadata.access.AccessRules;
 import io.raftlog.model.Acl;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,7 +107,7 @@ final class AclRequests {
         for (AclBinding binding : bindings) {
             Acl acl = acl(binding);
             var result = new AclCreationResult();
-            AccessRules.check(acl)
+            security.checkNew(acl)
                     .ifPresentOrElse(
                             refusal -> result.setErrorCode(Errors.INVALID_REQUEST.code())
                                     .setErrorMessage(KafkaErrors.message(refusal)),

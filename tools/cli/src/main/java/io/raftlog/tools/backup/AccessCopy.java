@@ -17,6 +17,7 @@ import io.raftlog.tools.admin.output.CommandFailure;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -120,13 +121,29 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
      */
     List<String> restore(Security security, ChangeMode change, Refusals refusals) throws Exception {
         List<String> notes = new ArrayList<>();
+        Set<String> existing =
+                refusals.attempt("users", () -> Workers.await(security.listUsers())).orElse(List.of()).stream()
+                        .map(UserListing::name)
+                        .collect(Collectors.toSet());
+        // A cluster refuses the ACLs of a name that looks like a subject or a pattern, unless they come with their
+        // user.
+        Set<String> unusual = users.stream()
+                .map(UserCopy::name)
+                .filter(name -> !Names.isName(name) && !existing.contains(name))
+                .map(name -> Acl.USER_PREFIX + name)
+                .collect(Collectors.toSet());
+        List<Acl> first =
+                acls.stream().filter(acl -> !unusual.contains(acl.principal())).toList();
+        Map<String, List<Acl>> withUser = acls.stream()
+                .filter(acl -> unusual.contains(acl.principal()))
+                .collect(Collectors.groupingBy(Acl::principal));
         // Users come after the ACLs and only with them, so that none can log in while a rule that denies is missing.
-        if (refusals.attempt("ACLs", () -> Workers.await(security.addAcls(acls, change)))
+        if (refusals.attempt("ACLs", () -> Workers.await(security.addAcls(first, change)))
                 .isEmpty()) {
             refusals.advise("without their ACLs, users and quotas are not restored; --without-users leaves all out");
             return notes;
         }
-        refusals.run("users", () -> restoreUsers(security, change, refusals, notes));
+        refusals.run("users", () -> restoreUsers(security, existing, withUser, change, refusals, notes));
         refusals.run("quotas", () -> restoreQuotas(security, change, refusals));
         SecurityMode current = Workers.await(security.whoAmI()).mode();
         if (current.compareTo(mode) < 0) {
@@ -138,11 +155,14 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
         return notes;
     }
 
-    private void restoreUsers(Security security, ChangeMode change, Refusals refusals, List<String> notes)
+    private void restoreUsers(
+            Security security,
+            Set<String> existing,
+            Map<String, List<Acl>> withUser,
+            ChangeMode change,
+            Refusals refusals,
+            List<String> notes)
             throws Exception {
-        Set<String> existing = Workers.await(security.listUsers()).stream()
-                .map(UserListing::name)
-                .collect(Collectors.toSet());
         List<String> kept =
                 users.stream().map(UserCopy::name).filter(existing::contains).toList();
         if (!kept.isEmpty()) {
@@ -157,7 +177,8 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
                         copy.certificateTag());
                 refusals.run(
                         "user \"" + Names.printable(user.name()) + "\"",
-                        () -> Workers.await(security.createUser(user, List.of(), change)));
+                        () -> Workers.await(security.createUser(
+                                user, withUser.getOrDefault(Acl.USER_PREFIX + user.name(), List.of()), change)));
             }
         }
     }

@@ -217,6 +217,9 @@ class SecurityCommandsTest {
         assertThat(denied).startsWith("denied").contains("deny eve read topic payroll from 10.0.0.1");
         assertThat(admin.run(question)).startsWith("allowed").contains("allow eve read topic pay*");
         assertThat(admin.run("acl add eve read topic pay*")).contains("exists already");
+        admin.run("acl add Group:interns read topic payslips --deny");
+        assertThat(admin.run("acl explain eve read topic payslips --with Group:interns"))
+                .startsWith("denied");
         assertThat(admin.fails(NOT_FOUND, "acl remove eve read topic pay")).contains("raftlog acl list eve");
     }
 
@@ -318,6 +321,7 @@ class SecurityCommandsTest {
     void aRestoredClusterHasTheSamePasswordsRulesAndQuotas(@TempDir Path second) throws Exception {
         admin.run("user create saved --password-from password --reads ord*");
         admin.run("acl add saved read topic ordinals --deny --host 10.0.0.1");
+        admin.run("user create CN=saved --reads ordinals");
         admin.run("quota set saved --consume 5MB");
         admin.run("quota set --client-id * --produce 7MB");
         assertThat(user("saved", PASSWORD).fails(DENIED, "backup --to denied")).contains("raftlog acl add saved");

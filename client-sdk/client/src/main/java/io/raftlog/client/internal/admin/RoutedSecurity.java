@@ -221,12 +221,19 @@ final class RoutedSecurity implements Security {
 
     @Override
     public CompletableFuture<AccessDecision> explain(
-            String user, String host, Acl.Operation operation, Acl.ResourceType type, String resourceName) {
+            String user,
+            Collection<String> aliases,
+            String host,
+            Acl.Operation operation,
+            Acl.ResourceType type,
+            String resourceName) {
         return decoded(
                 router.change(
                         SecurityGrpc.getExplainAccessMethod(),
                         ExplainAccessRequest.newBuilder()
                                 .setPrincipal(Acl.principalOf(user))
+                                .addAllAliases(
+                                        aliases.stream().map(Acl::principalOf).toList())
                                 .setHost(host)
                                 .setOperation(convert(operation, io.raftlog.protocol.v1.Acl.Operation.class))
                                 .setResourceType(convert(type, io.raftlog.protocol.v1.Acl.ResourceType.class))

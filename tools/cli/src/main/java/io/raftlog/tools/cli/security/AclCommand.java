@@ -208,6 +208,12 @@ public final class AclCommand {
                 description = "The address from which the user calls. Default: only rules for any address apply.")
         String host = "";
 
+        @Option(
+                names = "--with",
+                paramLabel = "PRINCIPAL",
+                description = "A group in the user's token, as Group:hr, or its certificate's SPIFFE id. Repeatable.")
+        List<String> aliases = new ArrayList<>();
+
         /**
          * The command's output with {@code -o json}.
          *
@@ -220,7 +226,7 @@ public final class AclCommand {
         @Override
         protected ExitCode run() throws Exception {
             String resource = AclWords.resourceName(type, name);
-            AccessDecision decision = await(admin().security().explain(user, host, operation, type, resource));
+            AccessDecision decision = await(admin().security().explain(user, aliases, host, operation, type, resource));
             output().print(
                             new Explanation(
                                     decision.allowed(),
@@ -229,7 +235,16 @@ public final class AclCommand {
                                     decision.hint(),
                                     decision.mode().label()),
                             view -> lines(decision));
+            if (aliases.isEmpty() && !user.startsWith(Acl.GROUP_PREFIX) && hasRulesForAliases()) {
+                say("rules for groups and SPIFFE ids may apply too; name those of this user:  --with Group:NAME");
+            }
             return ExitCode.OK;
+        }
+
+        private boolean hasRulesForAliases() throws Exception {
+            return await(admin().security().listAcls()).stream()
+                    .map(Acl::principal)
+                    .anyMatch(principal -> principal.startsWith(Acl.GROUP_PREFIX) || principal.contains("spiffe://"));
         }
 
         private List<String> lines(AccessDecision decision) {

@@ -118,7 +118,7 @@ public final class UserPages {
         Optional<AccessDecision> decision = Optional.empty();
         if (!question.operation().isEmpty()) {
             decision = Optional.of(request.await(security(request)
-                    .explain(principal(request), "", operation(request), type(request), resource(request))));
+                    .explain(principal(request), List.of(), "", operation(request), type(request), resource(request))));
         }
         var view = new Details(
                 user,

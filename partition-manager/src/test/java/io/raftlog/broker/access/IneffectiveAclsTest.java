@@ -1,0 +1,87 @@
+package io.raftlog.broker.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.broker.access.Permission.Resource;
+import io.raftlog.model.Acl;
+import io.raftlog.protocol.Refusal;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class IneffectiveAclsTest {
+    private final IneffectiveAcls withoutClientCa = new IneffectiveAcls(false, Optional::of);
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            user:ann             | *          | read topic a   | nobody logs in
+            Role:hr              | *          | read topic a   | nobody logs in
+            User:group:hr        | *          | read topic a   | nobody logs in
+            User: ann            | *          | read topic a   | nobody logs in
+            User:                | *          | read topic a   | nobody logs in
+            Group:*              | *          | read topic a   | pattern
+            User:spiffe://corp/* | *          | read topic a   | pattern
+            User:CN=*,O=corp     | *          | read topic a   | pattern
+            User:CN=app          | *          | read topic a   | logs in as "app"
+            User:cn=app, O=corp  | *          | read topic a   | logs in as "CN=app,O=corp"
+            User:ann             | localhost  | read topic a   | IP address
+            User:ann             | 10.0.0.0/8 | read topic a   | IP address
+            User:ann             | 0.0.0.0    | read topic a   | IP address
+            User:ann             | *          | read topic a,b | no topic
+            User:ann             | *          | read topic **  | no topic
+            User:ann             | *          | write cluster  | no operation write
+            User:ann             | *          | write group g  | no operation write
+            """)
+    void aRuleThatMatchesNothingIsRefused(String principal, String host, String rule, String reason) {
+        assertThat(check(principal, host, rule).orElseThrow().message()).contains(reason);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "User:*",
+                "User:ANONYMOUS",
+                "User:CN=stored",
+                "User:CN=*.corp.example,O=Corp\\, Inc.",
+                "User:YW5u=",
+                "User:spiffe://corp/shop",
+                "User:system:serviceaccount:shop:app",
+                "Group:CN=hr, O=corp"
+            })
+    void thePrincipalOfAPossibleLoginIsAccepted(String principal) {
+        assertThat(check(principal, "::1", "read topic *")).isEmpty();
+    }
+
+    @Test
+    void everyPermissionOfARequestCanBeGranted() {
+        Map.of(
+                        "cluster",
+                        new Resource.Cluster(),
+                        "topic a",
+                        new Resource.Topic("a"),
+                        "group a",
+                        new Resource.Group("a"),
+                        "transactional-id a",
+                        new Resource.TransactionalId("a"))
+                .forEach((words, resource) -> assertThat(resource.operations())
+                        .allMatch(operation ->
+                                check("User:ann", "*", operation + " " + words).isEmpty()));
+    }
+
+    private Optional<Refusal> check(String principal, String host, String rule) {
+        Acl acl = Acls.of(rule);
+        return withoutClientCa.check(
+                new Acl(
+                        principal,
+                        host,
+                        acl.operation(),
+                        Acl.PermissionType.DENY,
+                        acl.resourceType(),
+                        acl.resourceName(),
+                        acl.patternType()),
+                "CN=stored"::equals);
+    }
+}
