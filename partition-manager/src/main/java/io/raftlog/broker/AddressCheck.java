@@ -36,7 +36,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Probes the addresses that this node and the other nodes advertise, and exchanges pings with the other nodes. {@link
@@ -61,9 +60,6 @@ final class AddressCheck {
     private final NodeContext node;
     private final Consensus consensus;
     private final AddressFindings findings;
-    /** The certificate in the last ping of each other node. */
-    private final Map<Integer, ByteString> certificates = new ConcurrentHashMap<>();
-
     /** Returns empty if the expected node is at the other end of the socket, and otherwise says who is. */
     private interface Recognition {
         Optional<String> mismatch(Socket socket, InetSocketAddress address) throws IOException;
@@ -77,7 +73,7 @@ final class AddressCheck {
         findings.setMembers(consensus.metadata().members());
         node.resources().add(consensus.host().peers().port().serveCalls(PING, ping -> {
             findings.onPing(ping.getNodeId(), decode(ping));
-            certificates.put(ping.getNodeId(), ping.getCertificate());
+            node.security().peerShows(ping.getNodeId(), ping.getCertificate().toByteArray());
             return CompletableFuture.completedFuture(Empty.getDefaultInstance());
         }));
     }
@@ -179,9 +175,7 @@ final class AddressCheck {
     private Optional<Fault> probeWithoutRequest(NodePort port) {
         boolean hasTls = listeners(node.config(), port.kind()).stream()
                 .anyMatch(listener -> portName(listener).equals(port.name()) && listener.secured());
-        ByteString certificate = port.nodeId() == node.config().nodeId()
-                ? ownCertificate()
-                : certificates.getOrDefault(port.nodeId(), ByteString.EMPTY);
+        ByteString certificate = certificateOf(port.nodeId());
         return probe(
                 port,
                 (socket, address) -> hasTls && !certificate.isEmpty()
@@ -189,10 +183,10 @@ final class AddressCheck {
                         : Optional.empty());
     }
 
-    private ByteString ownCertificate() {
-        Optional<X509Certificate> own = node.security().serverChain().stream().findFirst();
+    private ByteString certificateOf(int nodeId) {
+        Optional<X509Certificate> shown = node.security().serverCertificate(nodeId);
         try {
-            return own.isPresent() ? ByteString.copyFrom(own.get().getEncoded()) : ByteString.EMPTY;
+            return shown.isPresent() ? ByteString.copyFrom(shown.get().getEncoded()) : ByteString.EMPTY;
         } catch (CertificateEncodingException e) {
             throw new IllegalStateException(e);
         }
@@ -225,7 +219,7 @@ final class AddressCheck {
         Ping.Builder ping = Ping.newBuilder()
                 .setNodeId(node.config().nodeId())
                 .setIncarnation(report.incarnation())
-                .setCertificate(ownCertificate());
+                .setCertificate(certificateOf(node.config().nodeId()));
         for (NodePort port : report.ports()) {
             ping.addPortsBuilder()
                     .setKind(Ping.Kind.valueOf(port.kind().name()))

@@ -20,15 +20,11 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.raft.FailStop;
 import io.raftlog.tls.CertifiedKey;
-import io.raftlog.tls.ClusterAuthority;
-import io.raftlog.tls.TlsFiles;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -174,19 +170,15 @@ public final class Node implements AutoCloseable {
     }
 
     /**
-     * Issues a short-lived admin certificate from {@code security.file}; empty if the node has no such file. Blocks.
+     * Returns a login as the admin, which may be short-lived; empty if the node has no keys. Blocks.
      *
      * @throws IOException if a file cannot be read
      */
     public Optional<AdminLogin> adminLogin() throws IOException {
-        Optional<TlsFiles> files =
-                config.tls().files().filter(set -> set.authority().isPresent());
-        if (files.isEmpty()) {
+        if (!security.hasKeys()) {
             return Optional.empty();
         }
-        ClusterAuthority authority =
-                ClusterAuthority.read(files.get().authority().orElseThrow());
-        CertifiedKey admin = authority.issueAdmin(Instant.now());
+        CertifiedKey admin = security.keys().orElseThrow().adminKey(Instant.now());
         return Optional.of(new AdminLogin(trusted(), admin.key(), admin.chain()));
     }
 
@@ -196,13 +188,7 @@ public final class Node implements AutoCloseable {
      * @throws IOException if a file cannot be read
      */
     public List<X509Certificate> trusted() throws IOException {
-        // With tls.certificate, the ports show certificates of another CA, which this node's chain may include.
-        List<X509Certificate> trusted = new ArrayList<>(security.serverChain());
-        Optional<Path> authority = config.tls().files().flatMap(TlsFiles::authority);
-        if (authority.isPresent()) {
-            trusted.addAll(ClusterAuthority.read(authority.get()).certificates());
-        }
-        return trusted;
+        return security.hasKeys() ? security.trustedServers() : List.of();
     }
 
     /** The key manager of the client ports, which follows renewals; empty if the node has no keys. */

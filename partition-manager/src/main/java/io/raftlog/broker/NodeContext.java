@@ -69,11 +69,7 @@ record NodeContext(
                 config.limits().budgets());
         ServerTls tls = resources.add(
                 security.hasKeys()
-                        ? ServerTls.start(
-                                security.keyManager(),
-                                Optional.of(security.trustManager())
-                                        .filter(trust -> security.acceptsClientCertificates()),
-                                budgets.tlsHandshakes())
+                        ? ServerTls.start(security.keyManager(), security.trustManager(), budgets.tlsHandshakes())
                         : ServerTls.off());
         Optional<Monitoring> monitoring = Monitoring.start(config, images, budgets, security, tls, resources);
         ClusterClock clock = new ClusterClock(InstantSource.system(), System::nanoTime);

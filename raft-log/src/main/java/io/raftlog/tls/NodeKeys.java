@@ -7,6 +7,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -33,6 +35,8 @@ public final class NodeKeys {
     /** A node renews its own certificates after a third of their lifetime. */
     private static final Duration RENEWAL_AGE = ClusterAuthority.NODE_LIFETIME.dividedBy(3);
 
+    private static final Comparator<X509Certificate> BY_EXPIRY = Comparator.comparing(X509Certificate::getNotAfter);
+
     private final TlsFiles files;
     private final CertificateIdentity.Node node;
     private final Set<String> hosts;
@@ -42,7 +46,8 @@ public final class NodeKeys {
     /**
      * @param texts the content of each file
      * @param authority the CAs of the cluster's file, which alone certify the admin
-     * @param expiries for each file with certificates, when it stops working
+     * @param handshakeCas the CAs whose certificates pass the handshake of a client port
+     * @param expiries for each file with certificates, the one with whose expiry it stops working
      */
     private record Loaded(
             Map<Path, String> texts,
@@ -52,7 +57,8 @@ public final class NodeKeys {
             CertifiedKey server,
             TrustedCas authority,
             TrustedCas clientCas,
-            Map<Path, Instant> expiries) {
+            TrustedCas handshakeCas,
+            Map<Path, X509Certificate> expiries) {
         @Override
         public String toString() {
             return "the keys of " + texts.keySet();
@@ -130,16 +136,27 @@ public final class NodeKeys {
         Optional<ClusterAuthority> authority = loader.authority();
         List<X509Certificate> own =
                 authority.map(ClusterAuthority::certificates).orElse(List.of());
-        TrustedCas raftCas = loader.cas(own, files.raftCa());
+        List<X509Certificate> ofNodes = loader.cas(own, files.raftCa());
+        var raftCas = new TrustedCas(ofNodes);
         CertifiedKey raft = files.raft().isPresent()
                 ? loader.nodeKey(files.raft().get(), raftCas)
                 : authority.orElseThrow().issueNode(node.clusterId(), node.nodeId(), now);
         CertifiedKey server = files.server().isPresent()
                 ? loader.key(files.server().get())
                 : authority.map(ca -> ca.issueServer(hosts, now)).orElse(raft);
-        TrustedCas clientCas = loader.cas(own, files.clientCa());
+        var clientCas = new TrustedCas(loader.cas(own, files.clientCa()));
+        TrustedCas handshakeCas =
+                authority.isPresent() ? clientCas : new TrustedCas(loader.cas(ofNodes, files.clientCa()));
         return new Loaded(
-                texts, now, context(raft, raftCas), raftCas, server, new TrustedCas(own), clientCas, loader.expiries);
+                texts,
+                now,
+                context(raft, raftCas),
+                raftCas,
+                server,
+                new TrustedCas(own),
+                clientCas,
+                handshakeCas,
+                loader.expiries);
     }
 
     /** Each set of keys has its own context, so that no session is resumed that a removed CA had vouched for. */
@@ -161,6 +178,15 @@ public final class NodeKeys {
         return current.raft();
     }
 
+    /** Returns a certificate with which this node logs in to the client ports of all nodes as the admin. */
+    public CertifiedKey adminKey(Instant now) throws TlsFileException {
+        var loader = new Loader(current.texts(), now);
+        Optional<ClusterAuthority> authority = loader.authority();
+        return authority.isPresent()
+                ? authority.get().issueAdmin(now)
+                : loader.key(files.raft().orElseThrow());
+    }
+
     /** Returns the key manager of the client ports, which always offers the current certificate. */
     public X509ExtendedKeyManager serverKeyManager() {
         return serverKeys;
@@ -168,11 +194,7 @@ public final class NodeKeys {
 
     /** Returns the trust manager of the client ports, which always uses the current CAs. */
     public X509ExtendedTrustManager clientTrustManager() {
-        return new CurrentTrustManager(() -> current.clientCas());
-    }
-
-    public boolean acceptsClientCertificates() {
-        return !current.clientCas().isEmpty();
+        return new CurrentTrustManager(() -> current.handshakeCas());
     }
 
     /**
@@ -183,8 +205,15 @@ public final class NodeKeys {
      */
     public CertificateIdentity identifyClient(List<X509Certificate> chain) {
         CertificateIdentity claimed = CertificateIdentity.claimedBy(chain.get(0));
-        if (claimed instanceof CertificateIdentity.Node) {
-            return new CertificateIdentity.None("the certificate is a node's");
+        if (claimed instanceof CertificateIdentity.Node peer) {
+            // Without the cluster's file, a node has no other key for its health checks and commands. This grants
+            // nothing
+            // new, because the same key can change all data through the Raft port.
+            return files.authority().isEmpty()
+                            && peer.clusterId().equals(node.clusterId())
+                            && trust(chain).holds()
+                    ? new CertificateIdentity.Admin()
+                    : new CertificateIdentity.None("the certificate is a node's");
         }
         if (!trust(chain).holds()) {
             return new CertificateIdentity.None("the certificate has expired, or its CA is not trusted");
@@ -239,8 +268,8 @@ public final class NodeKeys {
         }
     }
 
-    /** Returns when the certificates of each file expire. Those that the node issues and renews are not listed. */
-    public Map<Path, Instant> expiries() {
+    /** Returns the certificate with which each file expires. Those that the node issues and renews are not listed. */
+    public Map<Path, X509Certificate> expiries() {
         return Map.copyOf(current.expiries());
     }
 
@@ -248,7 +277,7 @@ public final class NodeKeys {
     private final class Loader {
         private final Map<Path, String> texts;
         private final Instant now;
-        private final Map<Path, Instant> expiries = new LinkedHashMap<>();
+        private final Map<Path, X509Certificate> expiries = new LinkedHashMap<>();
 
         Loader(Map<Path, String> texts, Instant now) {
             this.texts = texts;
@@ -261,29 +290,24 @@ public final class NodeKeys {
             }
             Path file = files.authority().get();
             ClusterAuthority authority = ClusterAuthority.of(parse(file));
-            noteExpiry(file, expiry(authority.certificates().get(0)));
+            noteExpiry(file, authority.certificates().get(0));
             return Optional.of(authority);
         }
 
-        TrustedCas cas(List<X509Certificate> authority, Optional<Path> file) throws TlsFileException {
-            List<X509Certificate> all = new ArrayList<>(authority);
+        List<X509Certificate> cas(List<X509Certificate> others, Optional<Path> file) throws TlsFileException {
+            List<X509Certificate> all = new ArrayList<>(others);
             if (file.isPresent()) {
                 List<X509Certificate> cas = parse(file.get()).certificates();
                 // A file may still list a CA that has been replaced, so only the last expiry matters.
-                noteExpiry(
-                        file.get(),
-                        cas.stream()
-                                .map(Loader::expiry)
-                                .max(Comparator.naturalOrder())
-                                .orElseThrow());
+                noteExpiry(file.get(), Collections.max(cas, BY_EXPIRY));
                 all.addAll(cas);
             }
-            return new TrustedCas(all);
+            return all;
         }
 
         CertifiedKey key(TlsFiles.Pair pair) throws TlsFileException {
             CertifiedKey key = CertifiedKey.of(parse(pair.certificate()), parse(pair.key()));
-            noteExpiry(pair.certificate(), key.expiry());
+            noteExpiry(pair.certificate(), key.certificate());
             return key;
         }
 
@@ -313,12 +337,8 @@ public final class NodeKeys {
             return PemFile.parse(file, Objects.requireNonNull(texts.get(file)));
         }
 
-        private void noteExpiry(Path file, Instant expiry) {
-            expiries.merge(file, expiry, (one, other) -> one.isBefore(other) ? one : other);
-        }
-
-        private static Instant expiry(X509Certificate certificate) {
-            return certificate.getNotAfter().toInstant();
+        private void noteExpiry(Path file, X509Certificate certificate) {
+            expiries.merge(file, certificate, BinaryOperator.minBy(BY_EXPIRY));
         }
     }
 }

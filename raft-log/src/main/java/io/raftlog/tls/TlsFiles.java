@@ -1,6 +1,7 @@
 package io.raftlog.tls;
 
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -35,6 +36,33 @@ public record TlsFiles(
     public static TlsFiles of(Path authority) {
         return new TlsFiles(
                 Optional.of(authority), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
+    /**
+     * Returns the file that a client must trust, or empty if that is {@link #authority}. For {@link #server} it is the first
+     * of these that certifies it: the {@code ca.crt} that cert-manager writes beside it, {@link #raftCa}, {@link #clientCa}.
+     * If none does, it is the certificate's own file. Reads the files.
+     */
+    public Optional<Path> serverCa() {
+        if (server.isEmpty()) {
+            return authority.isPresent() ? Optional.empty() : raftCa;
+        }
+        Path chain = server.get().certificate();
+        return Stream.of(Optional.of(chain.resolveSibling("ca.crt")), raftCa, clientCa)
+                .flatMap(Optional::stream)
+                .filter(ca -> certifies(ca, chain))
+                .findFirst()
+                .or(() -> Optional.of(chain));
+    }
+
+    private static boolean certifies(Path ca, Path chain) {
+        try {
+            new TrustedCas(PemFile.read(ca).certificates())
+                    .checkServer(PemFile.read(chain).certificates());
+            return true;
+        } catch (TlsFileException | CertificateException e) {
+            return false;
+        }
     }
 
     /** Returns each file once. */

@@ -41,10 +41,6 @@ final class TrustedCas {
         }
     }
 
-    boolean isEmpty() {
-        return validator == null;
-    }
-
     void checkClient(List<X509Certificate> chain) throws CertificateException {
         validator().checkClientTrusted(chain.toArray(X509Certificate[]::new), AUTH_TYPE);
     }

@@ -72,11 +72,16 @@ class NodeKeysTest {
     }
 
     @Test
-    void theCaOfNodesCertifiesNoUser() throws Exception {
+    void withoutTheClustersFileItsNodesAreTheAdminAndTheirCaCertifiesNoUser() throws Exception {
         var company = new TestCa();
         NodeKeys keys = keys(ofCompany(company, company.issue("CN=rl1", NODE.uri())));
 
-        assertThat(keys.acceptsClientCertificates()).isFalse();
+        assertThat(identify(keys, keys.adminKey(now))).isEqualTo(new Admin());
+        assertThat(List.of(
+                        company.issue("CN=rl1", "raftlog://staging/node/1"),
+                        company.issue("CN=rl1", "raftlog:admin"),
+                        new TestCa().issue("CN=rl1", NODE.uri())))
+                .allMatch(key -> identify(keys, key) instanceof None);
         assertThat(identify(keys, company.issue("CN=shop"))).isInstanceOf(None.class);
     }
 

@@ -14,9 +14,14 @@ import io.raftlog.raft.FailStop;
 import io.raftlog.raft.PeerSecurity;
 import io.raftlog.tls.CertificateIdentity;
 import io.raftlog.tls.NodeKeys;
+import io.raftlog.tls.PemFile;
 import io.raftlog.tls.TlsFileException;
+import io.raftlog.tls.TlsFiles;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,9 +33,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +65,7 @@ public final class NodeSecurity implements PeerSecurity {
     private final Function<String, Optional<String>> principalMapper;
     private final List<Consumer<SecurityMode>> listeners = new CopyOnWriteArrayList<>();
 
+    private final Map<Integer, X509Certificate> peerCertificates = new ConcurrentHashMap<>();
     private volatile ModeFile.Content inForce;
 
     /** The last image that this object was given. Guarded by {@code this}. */
@@ -229,20 +237,56 @@ public final class NodeSecurity implements PeerSecurity {
     }
 
     /** Returns the certificates that the client ports show now, the node's own first; empty without keys. */
-    public List<X509Certificate> serverChain() {
+    private List<X509Certificate> serverChain() {
         return keys.map(NodeKeys::serverKeyManager)
                 .map(manager -> List.of(manager.getCertificateChain(manager.getServerAliases("", null)[0])))
                 .orElse(List.of());
     }
 
+    /**
+     * Remembers the certificate that another node shows on its client ports. It is ignored while the Raft port accepts
+     * plain connections, on which anybody can pose as a node.
+     *
+     * @param encoded in DER form; empty if the node has no keys
+     */
+    public void peerShows(int nodeId, byte[] encoded) {
+        if (encoded.length > 0 && requiresTls()) {
+            try {
+                peerCertificates.put(nodeId, (X509Certificate)
+                        CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(encoded)));
+            } catch (CertificateException e) {
+                throw new IllegalArgumentException("node " + nodeId + " has sent a damaged certificate", e);
+            }
+        }
+    }
+
+    /** Returns the certificate that a node shows on its client ports; empty if it is unknown. */
+    public Optional<X509Certificate> serverCertificate(int nodeId) {
+        return nodeId == config.nodeId()
+                ? serverChain().stream().findFirst()
+                : Optional.ofNullable(peerCertificates.get(nodeId));
+    }
+
+    /**
+     * Returns the certificates that vouch for the client ports of all nodes. They include those that the nodes show now,
+     * because no file of this node need have their CA. The node must {@link #hasKeys have keys}. Reads files.
+     */
+    public List<X509Certificate> trustedServers() throws TlsFileException {
+        List<X509Certificate> trusted = new ArrayList<>(serverChain());
+        synchronized (this) {
+            newest.nodes().keySet().forEach(nodeId -> serverCertificate(nodeId).ifPresent(trusted::add));
+        }
+        TlsFiles files = config.tls().files().orElseThrow();
+        for (Path ca : Stream.concat(files.authority().stream(), files.serverCa().stream())
+                .toList()) {
+            trusted.addAll(PemFile.read(ca).certificates());
+        }
+        return trusted;
+    }
+
     /** Returns the trust manager for the certificates of clients. The node must {@link #hasKeys have keys}. */
     public X509ExtendedTrustManager trustManager() {
         return keys.orElseThrow().clientTrustManager();
-    }
-
-    /** Whether any CA certifies users. Otherwise a port should not ask clients for a certificate. */
-    public boolean acceptsClientCertificates() {
-        return keys.filter(NodeKeys::acceptsClientCertificates).isPresent();
     }
 
     /** See {@link NodeKeys#identifyClient}. The node must {@link #hasKeys have keys}. */
@@ -258,7 +302,7 @@ public final class NodeSecurity implements PeerSecurity {
     }
 
     /** See {@link NodeKeys#expiries}. Empty without keys. */
-    public Map<Path, Instant> expiries() {
+    public Map<Path, X509Certificate> expiries() {
         return keys.map(NodeKeys::expiries).orElse(Map.of());
     }
 
@@ -301,14 +345,19 @@ public final class NodeSecurity implements PeerSecurity {
                     bad.hint(),
                     Severity.PROBLEM));
         }
-        new TreeMap<>(expiries()).forEach((path, expiry) -> expiry(path, expiry).ifPresent(notices::add));
+        new TreeMap<>(expiries())
+                .forEach((path, certificate) -> expiry(path, certificate).ifPresent(notices::add));
         notEnforced().ifPresent(notices::add);
         return notices;
     }
 
-    private Optional<StatusNotice> expiry(Path path, Instant expiry) {
+    private Optional<StatusNotice> expiry(Path path, X509Certificate certificate) {
+        Instant expiry = certificate.getNotAfter().toInstant();
+        // cert-manager renews a certificate when a third of its lifetime is left, so the last quarter means trouble.
+        Duration quarter =
+                Duration.between(certificate.getNotBefore().toInstant(), expiry).dividedBy(4);
         Instant now = clock.instant();
-        if (expiry.isAfter(now.plus(EXPIRY_WARNING))) {
+        if (expiry.isAfter(now.plus(EXPIRY_WARNING)) || expiry.isAfter(now.plus(quarter))) {
             return Optional.empty();
         }
         boolean expired = expiry.isBefore(now);

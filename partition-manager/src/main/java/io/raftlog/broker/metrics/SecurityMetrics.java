@@ -71,6 +71,8 @@ public final class SecurityMetrics {
             Gauge.builder(
                             "raftlog.certificate.expiry.timestamp.seconds",
                             () -> security.expiries().values().stream()
+                                    .map(certificate ->
+                                            certificate.getNotAfter().toInstant())
                                     .mapToDouble(expiry -> (double) expiry.getEpochSecond())
                                     .min()
                                     .orElse(Double.NaN))

@@ -116,7 +116,8 @@ class NodeSecurityTest {
     @Test
     void aCaThatExpiresIsAWarningAndThenAProblem() throws Exception {
         NodeSecurity node = load(keys());
-        Instant expiry = node.expiries().values().iterator().next();
+        Instant expiry =
+                node.expiries().values().iterator().next().getNotAfter().toInstant();
 
         now = expiry.minus(Duration.ofDays(13));
         assertThat(node.notices()).extracting(StatusNotice::severity).containsExactly(Severity.WARNING);

@@ -79,11 +79,10 @@ public final class ServerTls implements AutoCloseable {
 
     /**
      * @param keys asked in each handshake, so that it can replace the certificate
-     * @param clients verifies the certificates of clients; empty to ask for none
+     * @param clients verifies the certificates of clients
      * @param slots limits the handshakes in progress on all ports
      */
-    public static ServerTls start(
-            X509ExtendedKeyManager keys, Optional<X509ExtendedTrustManager> clients, SlotPool slots) {
+    public static ServerTls start(X509ExtendedKeyManager keys, X509ExtendedTrustManager clients, SlotPool slots) {
         if (!OpenSsl.isAvailable()) {
             LOG.warn(
                     "BoringSSL does not load here, so the client ports use the JDK's TLS, which is slower: {}",
@@ -93,21 +92,19 @@ public final class ServerTls implements AutoCloseable {
     }
 
     static ServerTls start(
-            X509ExtendedKeyManager keys,
-            Optional<X509ExtendedTrustManager> clients,
-            SlotPool slots,
-            SslProvider provider) {
+            X509ExtendedKeyManager keys, X509ExtendedTrustManager clients, SlotPool slots, SslProvider provider) {
         Map<Protocol, SslContext> contexts = new EnumMap<>(Protocol.class);
         for (Protocol protocol : Protocol.values()) {
             SslContextBuilder builder = SslContextBuilder.forServer(keys)
                     .sslProvider(provider)
+                    .trustManager(clients)
+                    .clientAuth(ClientAuth.OPTIONAL)
                     .protocols("TLSv1.3", "TLSv1.2")
                     .ciphers(CIPHERS)
                     // See newHandler. The JDK cannot switch resumption off for one context.
                     .sessionCacheSize(1)
                     .sessionTimeout(1)
                     .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, MAX_CERTIFICATE_LIST_BYTES);
-            clients.ifPresent(trust -> builder.trustManager(trust).clientAuth(ClientAuth.OPTIONAL));
             if (protocol == Protocol.GRPC) {
                 builder.applicationProtocolConfig(new ApplicationProtocolConfig(
                         ApplicationProtocolConfig.Protocol.ALPN,

@@ -25,7 +25,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -54,7 +53,8 @@ class ServerTlsTest {
         var handshakes = new SlotPool("handshakes", MAX_HANDSHAKES, Integer.MAX_VALUE, System::nanoTime);
         EventLoopGroup network = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
         List<Socket> sockets = new ArrayList<>();
-        try (ServerTls tls = ServerTls.start(manager(key), Optional.empty(), handshakes, provider)) {
+        try (ServerTls tls = ServerTls.start(
+                manager(key), new TrustsAll(CompletableFuture.completedFuture(null)), handshakes, provider)) {
             Channel server = BoundedAcceptor.bind(
                     new NodeAddress(HOST, 0), network, NodeBudgets.ofHeap().kafkaConnections(), (connection, slot) -> {
                         connection.pipeline().addLast(new Echo());
@@ -99,7 +99,7 @@ class ServerTlsTest {
                 new KeyManager[] {manager(authority.issueAdmin(Instant.now()))},
                 new TrustManager[] {new TrustsAll(verdict)},
                 null);
-        try (ServerTls tls = ServerTls.start(manager(key), Optional.of(new TrustsAll(verdict)), handshakes, provider)) {
+        try (ServerTls tls = ServerTls.start(manager(key), new TrustsAll(verdict), handshakes, provider)) {
             Channel server = BoundedAcceptor.bind(
                     new NodeAddress(HOST, 0), network, NodeBudgets.ofHeap().kafkaConnections(), (connection, slot) -> {
                         connection.pipeline().addLast(new Counter(decrypted));

@@ -7,8 +7,6 @@ import static io.raftlog.tools.admin.output.ExitCode.USAGE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
@@ -16,14 +14,12 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
-import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.local.SecuredNodes;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -410,47 +406,5 @@ class SecurityCommandsTest {
 
     private static String address(SecuredNodes cluster) {
         return cluster.address("default", 1).toString();
-    }
-
-    /** Somebody who runs commands. A command is split at its spaces. */
-    private record Operator(Path directory, Map<String, String> environment, String input) {
-        Operator with(String variable, String value) {
-            Map<String, String> more = new HashMap<>(environment);
-            more.put(variable, value);
-            return new Operator(directory, more, input);
-        }
-
-        Operator withInput(String text) {
-            return new Operator(directory, environment, text);
-        }
-
-        TestStdio stdio() {
-            return TestStdio.create(directory, environment, input);
-        }
-
-        String run(String command) {
-            return run(List.of(command.split(" ")));
-        }
-
-        String run(List<String> arguments) {
-            TestStdio run = stdio();
-            int exitCode = run.run(arguments.toArray(String[]::new));
-            assertThat(exitCode).as("%s: %s", arguments, run.stderr()).isZero();
-            return run.stdout();
-        }
-
-        JsonNode json(String command) throws IOException {
-            return new ObjectMapper().readTree(run(command + " -o json"));
-        }
-
-        /** Returns standard error. */
-        String fails(ExitCode expected, String command) {
-            TestStdio run = stdio();
-            int exitCode = run.run(command.split(" "));
-            assertThat(exitCode)
-                    .as("%s: %s%s", command, run.stdout(), run.stderr())
-                    .isEqualTo(expected.number());
-            return run.stderr();
-        }
     }
 }

@@ -56,7 +56,8 @@ final class TlsFailures {
                     : refused(
                             "the certificate of the node at " + node + " is not from a CA that this client trusts: "
                                     + Names.printable(detail),
-                            "trust the cluster's CA, which raftlog security ca prints: --tls-ca FILE, or Tls.trusting");
+                            "trust the node's CA: --tls-ca FILE, or Tls.trusting. If the node has tls.certificate,"
+                                    + " that is its issuer (cert-manager's ca.crt); otherwise raftlog security ca prints it");
         }
         return CERTIFICATE_ALERT.matcher(detail).find()
                 ? refused(

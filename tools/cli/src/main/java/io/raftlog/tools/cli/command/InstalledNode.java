@@ -62,12 +62,12 @@ public record InstalledNode(@Nullable Path file, Map<String, String> environment
         Stream<NodeAddress> others = config.otherFounders().stream()
                 .filter(raft -> raft.port() - distance > 0 && raft.port() - distance <= 0xFFFF)
                 .map(raft -> new NodeAddress(raft.host(), raft.port() - distance));
+        Profile keys = keys(config);
         // A certificate from another CA does not name the loopback address.
-        NodeAddress first = foreignCertificate(config).isPresent()
+        NodeAddress first = keys.get(Profile.Key.TLS_CA).isPresent()
                 ? config.addresses().clients().get(0).advertised().orElse(own)
                 : own;
-        return keys(config)
-                .with(Profile.Key.BOOTSTRAP_SERVERS, joined(Stream.concat(Stream.of(first), others)))
+        return keys.with(Profile.Key.BOOTSTRAP_SERVERS, joined(Stream.concat(Stream.of(first), others)))
                 .with(Profile.Key.CLUSTER_ID, config.clusterId());
     }
 
@@ -96,25 +96,18 @@ public record InstalledNode(@Nullable Path file, Map<String, String> environment
         return Set.of("localhost", "127.0.0.1", "::1").contains(address.host());
     }
 
-    /** Returns {@code cluster.pem}, and what to trust if the node shows clients a certificate from another CA. */
+    /** Returns the admin's login, and what to trust if the node shows clients a certificate from another CA. */
     public static Profile keys(NodeConfig config) {
-        return Profile.EMPTY
-                .with(
-                        Profile.Key.SECURITY_FILE,
-                        config.tls().files().flatMap(TlsFiles::authority).orElse(null))
-                .with(Profile.Key.TLS_CA, foreignCertificate(config).orElse(null));
-    }
-
-    /**
-     * Returns the file that vouches for the certificate of the client ports, unless that is {@code cluster.pem}. The
-     * configuration does not name the CA of {@code tls.certificate}, so the certificates in that file are trusted.
-     */
-    private static Optional<Path> foreignCertificate(NodeConfig config) {
-        return config.tls()
-                .files()
-                .flatMap(files -> files.server()
-                        .map(TlsFiles.Pair::certificate)
-                        .or(() -> files.authority().isPresent() ? Optional.empty() : files.raftCa()));
+        TlsFiles files = config.tls().files().orElse(null);
+        if (files == null) {
+            return Profile.EMPTY;
+        }
+        Profile trust = Profile.EMPTY.with(Profile.Key.TLS_CA, files.serverCa().orElse(null));
+        if (files.authority().isPresent()) {
+            return trust.with(Profile.Key.SECURITY_FILE, files.authority().get());
+        }
+        TlsFiles.Pair own = files.raft().orElseThrow();
+        return trust.with(Profile.Key.TLS_CERTIFICATE, own.certificate()).with(Profile.Key.TLS_KEY, own.key());
     }
 
     /** Returns the address that a client on this machine uses to connect to the given listen address. */

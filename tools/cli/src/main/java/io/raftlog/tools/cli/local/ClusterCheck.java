@@ -92,7 +92,7 @@ final class ClusterCheck {
     private static HealthView withoutNames(HealthView health) {
         List<String> reasons = new ArrayList<>();
         if (health.nodes() == 0) {
-            reasons.add("this node cannot query the cluster, or has no security.file to log in with");
+            reasons.add("this node cannot query the cluster; see more: raftlog cluster health");
         } else if (!health.healthy()) {
             reasons.add(health.leaderless().size() + " partitions without a leader, "
                     + health.underReplicated().size() + " with a replica missing; see more: raftlog cluster health");

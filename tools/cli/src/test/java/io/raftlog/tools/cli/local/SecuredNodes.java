@@ -31,6 +31,7 @@ public final class SecuredNodes implements AutoCloseable {
     private final TestCluster nodes;
 
     final List<WebServer> consoles = new ArrayList<>();
+    final List<Map<String, String>> settings = new ArrayList<>();
 
     public SecuredNodes(Path folder) {
         this.folder = folder;
@@ -50,6 +51,7 @@ public final class SecuredNodes implements AutoCloseable {
             settings.put("listen", address("default", id).toString());
             settings.put("security.file", file.toString());
             settings.putAll(overrides.apply(id));
+            this.settings.add(settings);
             NodeConfig config = NodeConfig.of(settings);
             Node node = nodes.launch(id, settings);
             node.serveClusterHealth(new ClusterCheck(node, config)::check);
