@@ -162,7 +162,8 @@ class ArchitectureRules {
                         "io.raftlog.broker.listener.network..",
                         "io.raftlog.client.internal.routing..",
                         "io.raftlog.fault.hostile..",
-                        "io.raftlog.protocol.v1..")
+                        "io.raftlog.protocol.v1..",
+                        "io.raftlog.tools.console.web..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.grpc..", "io.netty..")
@@ -254,8 +255,13 @@ class ArchitectureRules {
     }
 
     @Test
-    void othersUseOnlyTheNodeItsConfigurationAndItsHalts() {
-        othersUseOnly("io.raftlog.broker", "io.raftlog.broker", "io.raftlog.broker.config", "io.raftlog.broker.halt");
+    void othersUseOnlyTheNodeItsConfigurationItsHaltsAndItsNettyHandlers() {
+        othersUseOnly(
+                "io.raftlog.broker",
+                "io.raftlog.broker",
+                "io.raftlog.broker.config",
+                "io.raftlog.broker.halt",
+                "io.raftlog.broker.listener.network");
     }
 
     /** The segment classes are public only because compaction, a subpackage of the log, rewrites segments. */

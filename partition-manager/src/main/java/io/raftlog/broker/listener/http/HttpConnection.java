@@ -9,23 +9,17 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
-import io.netty.handler.codec.http.DefaultHttpHeaders;
-import io.netty.handler.codec.http.DefaultHttpRequest;
-import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
-import io.netty.handler.codec.http.HttpHeaders;
-import io.netty.handler.codec.http.HttpMessage;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
-import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
-import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
+import io.raftlog.broker.listener.network.BoundedHttpDecoder;
 import io.raftlog.broker.listener.network.Transport;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
@@ -50,7 +44,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
     static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
-    private static final int MAX_HEADERS = 100;
+    private static final int MAX_LINE_BYTES = 4 << 10;
+
+    /** The client ports have the same limit, so a token that works there works here. */
+    private static final int MAX_HEADER_BYTES = 16 << 10;
 
     private final Slot slot;
     private final MemoryPool responses;
@@ -83,31 +80,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         // response.
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         channel.pipeline()
-                .addLast(new Decoder(), new HttpResponseEncoder(), new HttpConnection(slot, responses, pages));
-    }
-
-    /**
-     * Limits the number of headers, because each takes a hundred bytes of heap. Netty itself limits only the total size
-     * of the headers, and thousands of them fit into its 8 KiB.
-     */
-    private static final class Decoder extends HttpRequestDecoder {
-        Decoder() {
-            super(new HttpDecoderConfig());
-        }
-
-        @Override
-        protected HttpMessage createMessage(String[] line) {
-            var headers = new DefaultHttpHeaders() {
-                @Override
-                public HttpHeaders add(CharSequence name, Object value) {
-                    if (size() >= MAX_HEADERS) {
-                        throw new TooLongHttpHeaderException("more than " + MAX_HEADERS + " headers");
-                    }
-                    return super.add(name, value);
-                }
-            };
-            return new DefaultHttpRequest(HttpVersion.valueOf(line[2]), HttpMethod.valueOf(line[0]), line[1], headers);
-        }
+                .addLast(
+                        new BoundedHttpDecoder(MAX_LINE_BYTES, MAX_HEADER_BYTES),
+                        new HttpResponseEncoder(),
+                        new HttpConnection(slot, responses, pages));
     }
 
     @Override

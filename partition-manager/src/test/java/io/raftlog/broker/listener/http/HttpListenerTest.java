@@ -122,6 +122,12 @@ class HttpListenerTest {
     }
 
     @Test
+    void aTokenWithHundredsOfGroupsFitsIntoARequest() throws Exception {
+        assertThat(send("GET /page HTTP/1.1\r\nAuthorization: Bearer " + "x".repeat(15_000) + "\r\n\r\n"))
+                .endsWith("hello\n");
+    }
+
+    @Test
     void malformedAndOversizedRequestsAreRefused() throws Exception {
         assertThat(send("\0\1\2\3 nonsense\r\n\r\n")).startsWith("HTTP/1.1 400");
         assertThat(send("GET /page HTTP/1.1\r\nLong: " + "x".repeat(100_000) + "\r\n\r\n"))

@@ -22,6 +22,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What holds for every route of the console, and the pages of the overview and of users. */
 @Slow("requests every route of a node's console")
@@ -191,6 +194,32 @@ class ConsoleTest {
 
             assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8))
                     .containsSubsequence("HTTP/1.1 200", "</html>", "HTTP/1.1 200", "</html>");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "",
+                "\u0016",
+                "GET / HTTP/1.1\r\nHo",
+                "POST /users HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\nx",
+                "GET /assets/htmx.js HTTP/1.1\r\nHost: localhost\r\n\r\n"
+            })
+    void idleAndSlowConnectionsGiveWay(String sent) throws Exception {
+        URI server = URI.create(console.url(Access.CHANGE));
+        List<Socket> stalled = new ArrayList<>();
+        try {
+            for (int i = 0; i < 300; i++) {
+                stalled.add(new Socket(server.getHost(), server.getPort()));
+                stalled.get(i).getOutputStream().write(sent.getBytes(UTF_8));
+            }
+
+            assertThat(get("/topics", "localhost")).startsWith("HTTP/1.1 200");
+        } finally {
+            for (Socket socket : stalled) {
+                socket.close();
+            }
         }
     }
 

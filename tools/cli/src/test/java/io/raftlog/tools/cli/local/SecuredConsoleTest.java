@@ -13,17 +13,28 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.model.Acl;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.console.Console;
+import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Route;
 import io.raftlog.tools.console.web.Section;
+import io.raftlog.tools.console.web.WebServer;
+import java.net.Socket;
 import java.net.URI;
+import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -114,6 +125,41 @@ class SecuredConsoleTest {
         var escalation =
                 request("/users").header("Cookie", ann).POST(form("user", "root", "role", "admin", "apply", "true"));
         assertThat(send(escalation).statusCode()).isEqualTo(403);
+    }
+
+    @Test
+    void stalledHandshakesDoNotStopAConsoleWithTls() throws Exception {
+        SSLContext tls = SSLContext.getInstance("TLS");
+        KeyStore authorities = KeyStore.getInstance("JKS");
+        authorities.load(null, null);
+        authorities.setCertificateEntry("ca", nodes.authority.certificates().get(0));
+        TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+        trust.init(authorities);
+        tls.init(new KeyManager[] {nodes.node(1).keyManager().orElseThrow()}, trust.getTrustManagers(), null);
+        NodeAddress address = nodes.address("https", 1);
+        var settings = new WebServer.Settings(
+                address, Access.STATUS, Set.of(), List.of(), tls, () -> true, nodes::withoutLogin);
+        List<Socket> stalled = new ArrayList<>();
+        try (var server = new WebServer(settings, Console.sections(), RaftlogClient::connect)) {
+            for (int i = 0; i < 300; i++) {
+                stalled.add(new Socket(address.host(), address.port()));
+                stalled.get(i).getOutputStream().write(0x16);
+            }
+
+            assertThat(HttpClient.newBuilder()
+                            .sslContext(tls)
+                            .build()
+                            .send(
+                                    HttpRequest.newBuilder(URI.create(server.url()))
+                                            .build(),
+                                    HttpResponse.BodyHandlers.ofString())
+                            .body())
+                    .contains("Log in");
+        } finally {
+            for (Socket socket : stalled) {
+                socket.close();
+            }
+        }
     }
 
     @Test

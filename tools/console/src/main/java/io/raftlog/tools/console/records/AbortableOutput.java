@@ -8,8 +8,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of a response, which another thread can abort while the client does not read. The JDK's server has no write
- * timeout, but it writes to an interruptible channel. So an interrupt closes the connection, and fails the write.
+ * The body of a response, which another thread can abort while the client does not read. An interrupt fails the write, and
+ * the server then closes the connection.
  *
  * <p>One thread writes, and any may call {@link #abortIfStalled}.
  */

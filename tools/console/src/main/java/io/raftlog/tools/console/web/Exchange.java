@@ -2,7 +2,6 @@ package io.raftlog.tools.console.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.sun.net.httpserver.HttpExchange;
 import gg.jte.ContentType;
 import gg.jte.TemplateEngine;
 import io.raftlog.model.NodeAddress;
@@ -13,7 +12,7 @@ import io.raftlog.tools.admin.output.ErrorReport;
 import io.raftlog.tools.console.watch.ClusterSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.time.Duration;
@@ -47,13 +46,17 @@ public final class Exchange {
     private static final Map<String, String> ASSET_TYPES =
             Map.of("css", "text/css; charset=utf-8", "js", "text/javascript; charset=utf-8", "svg", "image/svg+xml");
 
-    private static final int MAX_WRITE_BYTES = 16 << 10;
     private static final int MAX_FORM_BYTES = 256 << 10;
     private static final int MAX_MESSAGE_CHARS = 300;
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(2);
 
     /** What all requests of a server share. */
-    record Site(WebServer.Settings settings, List<Section> sections, Sessions sessions, Guard guard) {}
+    record Site(
+            WebServer.Settings settings,
+            List<Section> sections,
+            Sessions sessions,
+            FailedLogins failedLogins,
+            Guard guard) {}
 
     /**
      * The view of {@code login.jte}.
@@ -72,7 +75,8 @@ public final class Exchange {
     public record Failure(ErrorReport error, boolean retries) {}
 
     private final Site site;
-    private final HttpExchange http;
+    private final HttpCall http;
+    private final InetAddress browser;
     private final String path;
     private final String url;
     private final boolean isGet;
@@ -80,13 +84,14 @@ public final class Exchange {
     private @Nullable Session session;
     private boolean showsNavigation;
 
-    Exchange(Site site, HttpExchange http) {
+    Exchange(Site site, HttpCall http) {
         this.site = site;
         this.http = http;
-        this.path = Objects.requireNonNullElse(http.getRequestURI().getRawPath(), "/");
-        String query = http.getRequestURI().getRawQuery();
+        this.browser = http.remoteAddress();
+        this.path = Objects.requireNonNullElse(http.uri().getRawPath(), "/");
+        String query = http.uri().getRawQuery();
         this.url = query == null ? path : path + "?" + query;
-        this.isGet = http.getRequestMethod().equals("GET");
+        this.isGet = http.method().equals("GET");
         this.isApi = path.startsWith("/api/");
     }
 
@@ -98,33 +103,23 @@ public final class Exchange {
         } catch (Exception e) {
             response = failure(e);
         }
-        // Closing a connection with unread bytes resets it, and the client may then lose the response. The server's
-        // request timeout bounds this read.
-        http.getRequestBody().transferTo(OutputStream.nullOutputStream());
+        HEADERS.forEach(http::setHeader);
         if (response instanceof Response.Streamed streamed) {
             try {
-                sendHeaders(200, streamed.contentType(), streamed.headers(), 0);
-                streamed.body().writeTo(http.getResponseBody());
+                setHeaders(streamed.contentType(), streamed.headers());
+                streamed.body().writeTo(http.stream());
             } finally {
                 streamed.release().run();
             }
         } else if (response instanceof Response.Content content) {
-            int length = http.getRequestMethod().equals("HEAD") ? 0 : content.body().length;
-            sendHeaders(content.status(), content.contentType(), content.headers(), length > 0 ? length : -1);
-            // The JDK's server keeps a buffer of twice the largest write for as long as the connection lives.
-            for (int sent = 0; sent < length; sent += MAX_WRITE_BYTES) {
-                http.getResponseBody().write(content.body(), sent, Math.min(MAX_WRITE_BYTES, length - sent));
-            }
+            setHeaders(content.contentType(), content.headers());
+            http.send(content.status(), content.body());
         }
     }
 
-    /** @param length 0 for a chunked body, and -1 for none */
-    private void sendHeaders(int status, String contentType, Map<String, String> headers, int length)
-            throws IOException {
-        HEADERS.forEach(http.getResponseHeaders()::set);
-        headers.forEach(http.getResponseHeaders()::set);
-        http.getResponseHeaders().set("Content-Type", contentType);
-        http.sendResponseHeaders(status, length);
+    private void setHeaders(String contentType, Map<String, String> headers) {
+        headers.forEach(http::setHeader);
+        http.setHeader("Content-Type", contentType);
     }
 
     private Response respond() throws Exception {
@@ -136,14 +131,14 @@ public final class Exchange {
             return asset(path.substring("/assets/".length()));
         }
         int maxBytes = isApi ? WebServer.MAX_BODY_BYTES : MAX_FORM_BYTES;
-        byte[] body = isGet ? new byte[0] : http.getRequestBody().readNBytes(maxBytes + 1);
+        byte[] body = isGet ? new byte[0] : http.body();
         if (body.length > maxBytes) {
             String message = "the request is larger than " + (maxBytes >> 10) + " KiB";
             return error(
                     413,
                     ErrorReport.of(CommandFailure.usage(message, "send less at a time, or use the raftlog command")));
         }
-        String query = Objects.requireNonNullElse(http.getRequestURI().getRawQuery(), "");
+        String query = Objects.requireNonNullElse(http.uri().getRawQuery(), "");
         Map<String, List<String>> parameters = Links.parameters(isApi ? query : query + "&" + new String(body, UTF_8));
         if (site.settings().needsLogin().getAsBoolean()) {
             Optional<Response> login = authenticate(parameters);
@@ -160,7 +155,7 @@ public final class Exchange {
                 .flatMap(section -> section.routes().stream())
                 .toList()) {
             Optional<Map<String, String>> variables = route.match(segments);
-            if (variables.isPresent() && route.method().equals(http.getRequestMethod())) {
+            if (variables.isPresent() && route.method().equals(http.method())) {
                 Access access = site.settings().access();
                 if (!access.includes(route.access())) {
                     throw CommandFailure.of(
@@ -174,8 +169,7 @@ public final class Exchange {
                         .handle(new Request(origin, path, variables.get(), parameters, body, access, this::session));
             }
         }
-        throw CommandFailure.of(
-                ErrorCode.NOT_FOUND, "there is no " + http.getRequestMethod() + " " + Names.printable(path));
+        throw CommandFailure.of(ErrorCode.NOT_FOUND, "there is no " + http.method() + " " + Names.printable(path));
     }
 
     /** Finds the caller's session, or returns the response of a login or a logout. */
@@ -207,7 +201,10 @@ public final class Exchange {
         // Anything but a path of this console would be an open redirect.
         String target = next.matches("/(?![/\\\\]|login)[!-~]*") ? next : "/";
         try {
-            setCookie("session", site.sessions().logIn(user, password));
+            setCookie(
+                    "session",
+                    site.failedLogins()
+                            .attempt(browser, user, () -> site.sessions().logIn(browser, user, password)));
             return new Response.Redirect(target, "");
         } catch (RuntimeException e) {
             return loginPage(target, user, ErrorReport.of(e));
@@ -230,7 +227,8 @@ public final class Exchange {
         if (login.length < 2) {
             throw CommandFailure.of(ErrorCode.UNAUTHENTICATED, "this cluster needs a login", "add it:  curl -u NAME");
         }
-        return site.sessions().withPassword(login[0], login[1]);
+        return site.failedLogins()
+                .attempt(browser, login[0], () -> site.sessions().withPassword(browser, login[0], login[1]));
     }
 
     /** Returns an empty text for anything but Base64. */
@@ -378,12 +376,12 @@ public final class Exchange {
     }
 
     private @Nullable String header(String name) {
-        return http.getRequestHeaders().getFirst(name);
+        return http.header(name);
     }
 
     /** Browsers share cookies between the ports of a host, so the name has the port. */
     private String cookieName(String purpose) {
-        return "raftlog-" + purpose + "-" + http.getLocalAddress().getPort();
+        return "raftlog-" + purpose + "-" + http.localPort();
     }
 
     private Optional<String> cookie(String purpose) {
@@ -396,11 +394,10 @@ public final class Exchange {
 
     /** An empty value deletes the cookie. */
     private void setCookie(String purpose, String value) {
-        http.getResponseHeaders()
-                .add(
-                        "Set-Cookie",
-                        cookieName(purpose) + "=" + value + "; Path=/; HttpOnly; SameSite=Strict"
-                                + (site.settings().tls() == null ? "" : "; Secure")
-                                + (value.isEmpty() ? "; Max-Age=0" : ""));
+        http.addHeader(
+                "Set-Cookie",
+                cookieName(purpose) + "=" + value + "; Path=/; HttpOnly; SameSite=Strict"
+                        + (site.settings().tls() == null ? "" : "; Secure")
+                        + (value.isEmpty() ? "; Max-Age=0" : ""));
     }
 }

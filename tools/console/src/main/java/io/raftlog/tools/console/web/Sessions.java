@@ -8,6 +8,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.console.watch.ClusterWatch;
+import java.net.InetAddress;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
@@ -42,6 +43,7 @@ final class Sessions implements AutoCloseable {
     /** A user's further logins end that user's oldest session, and not those of others. The API's sessions count separately. */
     static final int MAX_SESSIONS_PER_USER = 4;
 
+    private static final String CLIENT_ID = "raftlog-console";
     private static final String ANONYMOUS = "anonymous";
     private static final String COOKIE = "cookie:";
 
@@ -67,13 +69,13 @@ final class Sessions implements AutoCloseable {
 
     /** The session that all callers share if the cluster has no logins. */
     Session anonymous() {
-        return find(ANONYMOUS).orElseGet(() -> connect(ANONYMOUS, null));
+        return find(ANONYMOUS).orElseGet(() -> connect(ANONYMOUS, CLIENT_ID, null));
     }
 
     /** Returns the value of a cookie for a new session. Throws if the cluster refuses the login. */
-    String logIn(String user, String password) {
+    String logIn(InetAddress browser, String user, String password) {
         String token = newToken();
-        connect(COOKIE + token, password(user, password));
+        connect(COOKIE + token, clientId(browser), password(user, password));
         return token;
     }
 
@@ -85,15 +87,20 @@ final class Sessions implements AutoCloseable {
      * The session of Basic authentication. Requests with the same password reuse it for a minute at most, so that a replaced
      * password stops working.
      */
-    Session withPassword(String user, String password) {
+    Session withPassword(InetAddress browser, String user, String password) {
         Credentials.Password login = password(user, password);
         try {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest((salt + user + ":" + password).getBytes(UTF_8));
             String key = HexFormat.of().formatHex(digest) + clock.instant().truncatedTo(ChronoUnit.MINUTES);
-            return find(key).orElseGet(() -> connect(key, login));
+            return find(key).orElseGet(() -> connect(key, clientId(browser), login));
         } catch (NoSuchAlgorithmException e) {
             throw new AssertionError(e);
         }
+    }
+
+    /** The audit log has the client id, and so it shows where a login through the console came from. */
+    private static String clientId(InetAddress browser) {
+        return CLIENT_ID + "@" + browser.getHostAddress();
     }
 
     private static Credentials.Password password(String user, String password) {
@@ -109,11 +116,11 @@ final class Sessions implements AutoCloseable {
         return found;
     }
 
-    private Session connect(String key, Credentials.@Nullable Password login) {
+    private Session connect(String key, String clientId, Credentials.@Nullable Password login) {
         ClientConfig base = cluster.get();
         RaftlogClient client = connector.apply(new ClientConfig(
                 base.bootstrapServers(),
-                "raftlog-console",
+                clientId,
                 REQUEST_TIMEOUT,
                 base.clusterId(),
                 login == null ? null : base.tls(),

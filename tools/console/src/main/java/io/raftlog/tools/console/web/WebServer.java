@@ -1,8 +1,13 @@
 package io.raftlog.tools.console.web;
 
-import com.sun.net.httpserver.HttpServer;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsServer;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftlog.broker.listener.network.BoundedAcceptor;
+import io.raftlog.budget.MemoryPool;
+import io.raftlog.budget.SlotPool;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.common.DaemonThreads;
@@ -11,7 +16,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -23,10 +27,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * The console's HTTP server. It has threads of its own, and its connections, threads and bodies are bounded. So a
- * hostile caller can keep the console busy, but not the node that runs it.
+ * hostile caller can keep the console busy, but not the node that runs it. Idle and slow connections give way to new
+ * ones.
  *
  * <p>Thread-safe.
  */
@@ -34,13 +40,10 @@ public final class WebServer implements AutoCloseable {
     public static final int MAX_BODY_BYTES = 1 << 20;
     private static final int MAX_THREADS = 12;
 
-    /** The JDK's server reads its limits once, from system properties. Times are in seconds. */
-    private static final Map<String, String> LIMITS = Map.of(
-            "jdk.httpserver.maxConnections", "256",
-            "sun.net.httpserver.maxReqHeaderSize", "131072",
-            "sun.net.httpserver.maxReqTime", "30",
-            "sun.net.httpserver.maxRspTime", "120",
-            "sun.net.httpserver.nodelay", "true");
+    private static final int MAX_CONNECTIONS = 256;
+
+    /** The memory for requests that are arriving or waiting, and for responses that their clients have not read. */
+    private static final int BUFFER_BYTES = 8 << 20;
 
     /**
      * @param listen the port may be 0
@@ -64,7 +67,9 @@ public final class WebServer implements AutoCloseable {
     }
 
     private final Settings settings;
-    private final HttpServer server;
+    private final EventLoopGroup network = new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("raftlog-console-network", true), NioIoHandler.newFactory());
+    private final Channel server;
     private final Sessions sessions;
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
             MAX_THREADS,
@@ -84,31 +89,19 @@ public final class WebServer implements AutoCloseable {
      */
     public WebServer(Settings settings, List<Section> sections, Function<ClientConfig, RaftlogClient> connector)
             throws IOException {
-        LIMITS.forEach(System.getProperties()::putIfAbsent);
         this.settings = settings;
-        this.server = bind(settings);
         this.sessions = new Sessions(settings.cluster(), connector, InstantSource.system());
         threads.allowCoreThreadTimeOut(true);
+        var failedLogins = new FailedLogins(LoggerFactory.getLogger(FailedLogins.class)::warn, System::nanoTime);
+        var site = new Exchange.Site(settings, sections, sessions, failedLogins, new Guard(settings.hosts()));
+        var slots = new SlotPool("connections of the console", MAX_CONNECTIONS, Integer.MAX_VALUE, System::nanoTime);
+        var memory = new MemoryPool(BUFFER_BYTES);
+        this.server = BoundedAcceptor.bind(
+                settings.listen(),
+                network,
+                slots,
+                (connection, slot) -> WebConnection.addTo(connection, slot, memory, threads, site));
         timer.scheduleWithFixedDelay(sessions::endIdle, 1, 1, TimeUnit.MINUTES);
-        var site = new Exchange.Site(settings, sections, sessions, new Guard(settings.hosts()));
-        server.createContext("/", http -> {
-            try (http) {
-                new Exchange(site, http).serve();
-            }
-        });
-        server.setExecutor(threads);
-        server.start();
-    }
-
-    private static HttpServer bind(Settings settings) throws IOException {
-        var address = new InetSocketAddress(
-                settings.listen().host(), settings.listen().port());
-        if (settings.tls() == null) {
-            return HttpServer.create(address, 0);
-        }
-        HttpsServer server = HttpsServer.create(address, 0);
-        server.setHttpsConfigurator(new HttpsConfigurator(settings.tls()));
-        return server;
     }
 
     /** Such as {@code http://127.0.0.1:9400}, with the bound port. */
@@ -118,12 +111,15 @@ public final class WebServer implements AutoCloseable {
 
     /** Like {@link #url()}, with another name of this machine. */
     public String url(String host) {
-        return settings.scheme() + new NodeAddress(host, server.getAddress().getPort());
+        return settings.scheme() + new NodeAddress(host, ((InetSocketAddress) server.localAddress()).getPort());
     }
 
     @Override
     public void close() {
-        server.stop(0);
+        if (server.isOpen()) {
+            server.close().syncUninterruptibly();
+        }
+        network.shutdownGracefully(0, 0, TimeUnit.SECONDS).syncUninterruptibly();
         timer.shutdownNow();
         threads.shutdownNow();
         sessions.close();

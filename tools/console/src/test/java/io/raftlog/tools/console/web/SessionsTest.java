@@ -6,12 +6,15 @@ import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** The bounds of sessions. The clients only count how many of them are open. */
 class SessionsTest {
+    private static final InetAddress BROWSER = InetAddress.getLoopbackAddress();
+
     private final AtomicInteger open = new AtomicInteger();
     private Instant now = Instant.EPOCH;
     private final Sessions sessions =
@@ -31,7 +34,7 @@ class SessionsTest {
     @Test
     void clientsAreBoundedAndAllAreClosed() {
         for (int i = 0; i < 3 * Sessions.MAX_SESSIONS; i++) {
-            sessions.logIn("user-" + i, "password");
+            sessions.logIn(BROWSER, "user-" + i, "password");
         }
         assertThat(open).hasValue(Sessions.MAX_SESSIONS);
 
@@ -42,10 +45,10 @@ class SessionsTest {
 
     @Test
     void oneUserCannotEndTheSessionsOfOthers() {
-        String ann = sessions.logIn("ann", "password");
+        String ann = sessions.logIn(BROWSER, "ann", "password");
 
         for (int i = 0; i < 3 * Sessions.MAX_SESSIONS; i++) {
-            sessions.logIn("eve", "password");
+            sessions.logIn(BROWSER, "eve", "password");
         }
 
         assertThat(sessions.withCookie(ann)).isPresent();
@@ -54,8 +57,8 @@ class SessionsTest {
 
     @Test
     void onlyIdleSessionsExpire() {
-        String idle = sessions.logIn("ann", "password");
-        String used = sessions.logIn("bob", "password");
+        String idle = sessions.logIn(BROWSER, "ann", "password");
+        String used = sessions.logIn(BROWSER, "bob", "password");
         now = now.plus(Sessions.MAX_IDLE);
         assertThat(sessions.withCookie(used)).isPresent();
         now = now.plusSeconds(1);
@@ -69,23 +72,24 @@ class SessionsTest {
 
     @Test
     void basicAuthenticationReusesAClientOnlyForTheSamePassword() {
-        sessions.withPassword("ann", "password");
-        sessions.withPassword("ann", "password");
+        sessions.withPassword(BROWSER, "ann", "password");
+        sessions.withPassword(BROWSER, "ann", "password");
         assertThat(open).hasValue(1);
 
-        sessions.withPassword("ann", "another");
+        sessions.withPassword(BROWSER, "ann", "another");
 
         assertThat(open).hasValue(2);
     }
 
     @Test
     void theClusterChecksAnApiPasswordAgainEachMinute() {
-        String browser = sessions.logIn("ann", "password");
+        String browser = sessions.logIn(BROWSER, "ann", "password");
 
         for (int minute = 0; minute < 2 * Sessions.MAX_SESSIONS_PER_USER; minute++) {
-            Session before = sessions.withPassword("ann", "password");
+            Session before = sessions.withPassword(BROWSER, "ann", "password");
             now = now.plusSeconds(60);
-            assertThat(sessions.withPassword("ann", "password").watch()).isNotSameAs(before.watch());
+            assertThat(sessions.withPassword(BROWSER, "ann", "password").watch())
+                    .isNotSameAs(before.watch());
         }
 
         assertThat(sessions.withCookie(browser)).isPresent();
