@@ -121,6 +121,7 @@
               <skip>false</skip>
               <includes>
                 <include>io/raftlog/broker/*.class</include>
+                <include>io/raftlog/broker/access/Acls.class</include>
               </includes>
             </configuration>
           </execution>

@@ -6,6 +6,7 @@ import io.raftlog.broker.AddressFindings.Cause;
 import io.raftlog.broker.AddressFindings.Fault;
 import io.raftlog.broker.AddressFindings.Report;
 import io.raftlog.broker.NodePort.Kind;
+import io.raftlog.broker.config.ListenerSecurity;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.listener.grpc.GrpcProbe;
 import io.raftlog.broker.listener.kafka.KafkaProbe;
@@ -152,7 +153,7 @@ final class AddressCheck {
             }
             findings.onProbe(
                     port,
-                    node.security().mode() == SecurityMode.OPEN
+                    node.security().mode() == SecurityMode.OPEN && !has(port, ListenerSecurity.PROXY)
                             ? probe(port, node.config().clusterId())
                             : probeWithoutRequest(port));
         }
@@ -170,17 +171,21 @@ final class AddressCheck {
 
     /**
      * Probes a port of a secured cluster. A request would be refused, or reported as that of an anonymous client. So a
-     * port is recognized by its certificate, and one without TLS is only connected to.
+     * port is recognized by its certificate, and one without TLS of its own is only connected to.
      */
     private Optional<Fault> probeWithoutRequest(NodePort port) {
-        boolean hasTls = listeners(node.config(), port.kind()).stream()
-                .anyMatch(listener -> portName(listener).equals(port.name()) && listener.secured());
+        boolean hasTls = has(port, ListenerSecurity.ON);
         ByteString certificate = certificateOf(port.nodeId());
         return probe(
                 port,
                 (socket, address) -> hasTls && !certificate.isEmpty()
                         ? TlsProbe.mismatch(socket, port.address().host(), certificate.toByteArray(), RESPONSE_TIMEOUT)
                         : Optional.empty());
+    }
+
+    private boolean has(NodePort port, ListenerSecurity security) {
+        return listeners(node.config(), port.kind()).stream()
+                .anyMatch(listener -> portName(listener).equals(port.name()) && listener.security() == security);
     }
 
     private ByteString certificateOf(int nodeId) {

@@ -4,6 +4,7 @@ import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.NodeSecurity;
 import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.ServingGate;
+import io.raftlog.broker.config.ListenerSecurity;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.listener.http.HttpListener;
@@ -47,7 +48,8 @@ record Monitoring(HttpListener listener, NodeMetrics metrics, NodeSecurity secur
         if (config.http().isEmpty()) {
             return Optional.empty();
         }
-        HttpListener listener = resources.add(Listeners.http(config.http().get(), budgets, tls));
+        ServerTls own = config.httpSecurity() == ListenerSecurity.PROXY ? tls.behindProxy() : tls;
+        HttpListener listener = resources.add(Listeners.http(config.http().get(), budgets, own));
         listener.serve("/health/live", () -> completed(HttpPage.health(true, "live")));
         listener.serve(READY, () -> completed(HttpPage.health(false, "the node is starting")));
         listener.serve(CLUSTER, () -> completed(HttpPage.health(false, "the node is starting")));

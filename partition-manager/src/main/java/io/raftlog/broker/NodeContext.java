@@ -135,7 +135,11 @@ record NodeContext(
     }
 
     ServerTls tlsOf(NodeConfig.Listener listener) {
-        return listener.secured() ? tls : ServerTls.off();
+        return switch (listener.security()) {
+            case ON -> tls;
+            case PROXY -> tls.behindProxy();
+            case OFF -> ServerTls.off();
+        };
     }
 
     NodeMeter meter() {

@@ -43,6 +43,7 @@ import io.raftlog.broker.cluster.liveness.PeerLinks;
 import io.raftlog.broker.cluster.liveness.RaftPortLinks;
 import io.raftlog.broker.cluster.liveness.ReportedLeaders;
 import io.raftlog.broker.cluster.repair.NodeReports;
+import io.raftlog.broker.config.ListenerSecurity;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.group.hosted.HostedGroups;
@@ -468,7 +469,8 @@ record Serving(
         return ListenerInfo.newBuilder()
                 .setName(listener.name())
                 .setAdvertised(advertised.toString())
-                .setSecured(listener.secured());
+                .setSecured(listener.secured())
+                .setBehindProxy(listener.security() == ListenerSecurity.PROXY);
     }
 
     private static NodeSecurityStatus securityStatus(NodeContext node, List<ListenerInfo> listeners) {

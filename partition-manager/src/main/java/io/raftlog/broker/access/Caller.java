@@ -11,7 +11,7 @@ import java.util.Set;
  * @param principal in Kafka's form, such as {@code User:alice}
  * @param connection distinguishes the connections from one address
  * @param listener the name of the listener that accepted the connection
- * @param encrypted whether the connection uses TLS
+ * @param encrypted whether the connection uses TLS, up to this node or up to the proxy in front of its listener
  * @param superuser whether the login itself grants everything, as a certificate made from the cluster's file does
  * @param clientId chosen by the client, so it proves nothing; empty if the client sent none
  * @param aliases more principals whose ACLs apply: the groups of a token, or the SPIFFE id of a certificate

@@ -22,6 +22,10 @@ import java.util.stream.Stream;
  * <p>Immutable.
  */
 final class AddressSettings {
+    // The names of http.listen and console.listen in listener.<name>.security.
+    static final String HTTP = "http";
+    static final String CONSOLE = "console";
+
     private static final int CLIENT_PORT = 9401;
     private static final NodeAddress DEFAULT_RAFT_ADDRESS = new NodeAddress("127.0.0.1", 9501);
 
@@ -89,9 +93,19 @@ final class AddressSettings {
                             each.getValue(),
                             audience,
                             mayBeLoopback),
-                    !text(ConfigKeys.listenerSecurity(name)).equals("off")));
+                    security(name)));
         }
         return List.copyOf(listeners);
+    }
+
+    /** As in Kafka, a listener that is named after the protocol {@code SASL_PLAINTEXT} has that protocol. */
+    ListenerSecurity security(String listener) {
+        return switch (text(ConfigKeys.listenerSecurity(listener))) {
+            case "off" -> ListenerSecurity.OFF;
+            case "proxy" -> ListenerSecurity.PROXY;
+            case "" -> listener.equals("sasl_plaintext") ? ListenerSecurity.PROXY : ListenerSecurity.ON;
+            default -> ListenerSecurity.ON;
+        };
     }
 
     /** Checks each {@code listener.<name>.security}. A misspelled name or value must not go unnoticed. */
@@ -103,14 +117,18 @@ final class AddressSettings {
             if (!ConfigKeys.isListenerSecurity(key)) {
                 continue;
             }
-            if (!keys.contains(key)) {
+            boolean isWebPort =
+                    Stream.of(HTTP, CONSOLE).map(ConfigKeys::listenerSecurity).anyMatch(key::equals);
+            if (!keys.contains(key) && !isWebPort) {
                 throw broken(
                         place(key) + key + " names no listener of " + ConfigKeys.LISTEN + " or "
                                 + ConfigKeys.KAFKA_LISTEN,
                         "use one of " + String.join(", ", keys));
             }
-            if (!Set.of("on", "off").contains(text(key))) {
-                throw broken(place(key) + key + " is \"" + text(key) + "\"", "set it to on or off");
+            List<String> values = keys.contains(key) ? List.of("on", "proxy", "off") : List.of("on", "proxy");
+            if (!values.contains(text(key))) {
+                throw broken(
+                        place(key) + key + " is \"" + text(key) + "\"", "set it to " + String.join(" or ", values));
             }
         }
     }

@@ -175,11 +175,13 @@ public final class ConfigKeys {
                     LISTENER_SECURITY,
                     STRING,
                     "on",
-                    ConfigDef.ValidString.in("on", "off"),
+                    ConfigDef.ValidString.in("on", "proxy", "off"),
                     MEDIUM,
                     "Whether the listeners of this name in listen and kafka.listen have TLS and logins, once the node has"
                             + " keys. With off, all their callers are User:ANONYMOUS, and may do what the ACLs allow"
-                            + " that user. A listener without a name is called default.")
+                            + " that user. With proxy, a load balancer ends TLS, and passwords and tokens are accepted"
+                            + " without it; that is the default for the name SASL_PLAINTEXT, and also works for the"
+                            + " names console and http. A listener without a name is called default.")
             .define(
                     AUTO_CREATE_TOPICS,
                     BOOLEAN,

@@ -16,7 +16,7 @@ final class ListenerList {
     private static final Pattern NAMED = Pattern.compile("([a-zA-Z][a-zA-Z0-9_-]{0,31})://(.*)");
 
     /** In Kafka these names select a security protocol, which they would only seem to do here. */
-    private static final Set<String> SECURE = Set.of("ssl", "sasl_ssl", "sasl_plaintext");
+    private static final Set<String> SECURE = Set.of("ssl", "sasl_ssl");
 
     private ListenerList() {}
 

@@ -46,6 +46,7 @@ public record NodeConfig(
         Addresses addresses,
         Optional<KafkaListenerConfig> kafka,
         Optional<NodeAddress> http,
+        ListenerSecurity httpSecurity,
         Optional<Console> console,
         TlsSettings tls,
         Optional<OidcSettings> oidc,
@@ -95,11 +96,16 @@ public record NodeConfig(
      *
      * @param listen the bind address; the port may be 0
      * @param advertised the address advertised to clients; empty: the bound address
-     * @param secured false if the listener has no TLS and no logins, so that all its callers are anonymous
      */
-    public record Listener(String name, NodeAddress listen, Optional<NodeAddress> advertised, boolean secured) {
+    public record Listener(
+            String name, NodeAddress listen, Optional<NodeAddress> advertised, ListenerSecurity security) {
         /** The name given to a listener that is configured without a name. */
         public static final String DEFAULT = "default";
+
+        /** Whether the listener has logins. */
+        public boolean secured() {
+            return security != ListenerSecurity.OFF;
+        }
     }
 
     /**
@@ -109,7 +115,12 @@ public record NodeConfig(
      * @param hosts the host names besides the node's own
      * @param peers the other nodes' consoles; empty if none is configured
      */
-    public record Console(NodeAddress listen, String access, List<String> hosts, List<NodeAddress> peers) {}
+    public record Console(
+            NodeAddress listen,
+            ListenerSecurity security,
+            String access,
+            List<String> hosts,
+            List<NodeAddress> peers) {}
 
     public record TopicDefaults(int partitions, int replicationFactor) {}
 
@@ -267,7 +278,8 @@ public record NodeConfig(
                     addresses.addresses(),
                     kafka(addresses),
                     addresses.address(ConfigKeys.HTTP_LISTEN),
-                    addresses.address(ConfigKeys.CONSOLE_LISTEN).map(this::console),
+                    addresses.security(AddressSettings.HTTP),
+                    addresses.address(ConfigKeys.CONSOLE_LISTEN).map(listen -> console(listen, addresses)),
                     TlsSettings.parse(settings),
                     OidcSettings.parse(settings),
                     text(ConfigKeys.ADMIN_PASSWORD_FILE).isEmpty()
@@ -313,11 +325,12 @@ public record NodeConfig(
                     set);
         }
 
-        private Console console(NodeAddress listen) {
+        private Console console(NodeAddress listen, AddressSettings addresses) {
             String access = text(ConfigKeys.CONSOLE_ACCESS);
             String byDefault = listen.isLoopback() ? "change" : "status";
             return new Console(
                     listen,
+                    addresses.security(AddressSettings.CONSOLE),
                     access.isEmpty() ? byDefault : access,
                     list(ConfigKeys.CONSOLE_HOSTS),
                     list(ConfigKeys.CONSOLE_PEERS).stream()

@@ -232,12 +232,12 @@ class NodeConfigTest {
                                 "default",
                                 NodeAddress.parse("0.0.0.0:9092"),
                                 Optional.of(NodeAddress.parse("rl1:9092")),
-                                true),
+                                ListenerSecurity.ON),
                         new NodeConfig.Listener(
                                 "host",
                                 NodeAddress.parse("0.0.0.0:19092"),
                                 Optional.of(NodeAddress.parse("localhost:29092")),
-                                false));
+                                ListenerSecurity.OFF));
     }
 
     @Test
@@ -250,7 +250,11 @@ class NodeConfigTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"listener.typo.security, off, names no listener", "listener.default.security, false, is \"false\""})
+    @CsvSource({
+        "listener.typo.security, off, names no listener",
+        "listener.console.security, off, is \"off\"",
+        "listener.default.security, false, is \"false\""
+    })
     void aMistakeInTheSecurityOfAListenerIsRefused(String key, String value, String reason) {
         assertThat(refusal(null, Map.of(), with(key, value)).message()).contains(key, reason);
     }

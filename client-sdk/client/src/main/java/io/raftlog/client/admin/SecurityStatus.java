@@ -50,8 +50,9 @@ public record SecurityStatus(SecurityMode mode, List<Node> nodes, List<Integer> 
      *
      * @param kafka whether the port serves Kafka's protocol rather than the SDK's
      * @param secured false if the listener has neither TLS nor logins
+     * @param behindProxy whether a proxy ends TLS, so that no client certificate reaches the listener
      */
-    public record Listener(String name, boolean kafka, NodeAddress advertised, boolean secured) {}
+    public record Listener(String name, boolean kafka, NodeAddress advertised, boolean secured, boolean behindProxy) {}
 
     /** A client that has connected without TLS, or without a login. */
     public record Client(

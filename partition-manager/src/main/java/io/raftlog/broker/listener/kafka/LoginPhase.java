@@ -163,7 +163,11 @@ final class LoginPhase extends ByteToMessageDecoder {
     /** The client gets no TLS alert, because Java clients read it as a length and run out of memory (KAFKA-4090). */
     private void requireTls(ChannelHandlerContext context) {
         if (!encrypted && port.logins().requiresTls()) {
-            reject(context, Rejection.NO_TLS, "set the client's security.protocol to SASL_SSL");
+            reject(
+                    context,
+                    Rejection.NO_TLS,
+                    "set the client's security.protocol to SASL_SSL, or behind a proxy that ends TLS set listener."
+                            + port.listener() + ".security=proxy");
         }
     }
 

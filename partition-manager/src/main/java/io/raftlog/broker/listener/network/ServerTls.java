@@ -66,15 +66,17 @@ public final class ServerTls implements AutoCloseable {
 
     private final Map<Protocol, SslContext> contexts;
     private final Optional<Handshakes> handshakes;
+    private final Transport withoutHandshake;
 
-    private ServerTls(Map<Protocol, SslContext> contexts, Optional<Handshakes> handshakes) {
+    private ServerTls(Map<Protocol, SslContext> contexts, Optional<Handshakes> handshakes, Transport withoutHandshake) {
         this.contexts = contexts;
         this.handshakes = handshakes;
+        this.withoutHandshake = withoutHandshake;
     }
 
     /** For a node without keys, and for a listener with {@code security=off}. Loads no TLS library. */
     public static ServerTls off() {
-        return new ServerTls(Map.of(), Optional.empty());
+        return new ServerTls(Map.of(), Optional.empty(), new Transport.Plain());
     }
 
     /**
@@ -118,7 +120,12 @@ public final class ServerTls implements AutoCloseable {
                 throw new UncheckedIOException(e);
             }
         }
-        return new ServerTls(contexts, Optional.of(new Handshakes(slots)));
+        return new ServerTls(contexts, Optional.of(new Handshakes(slots)), new Transport.Plain());
+    }
+
+    /** Returns a view for a port behind a proxy that ends TLS, where a plain connection counts as encrypted. */
+    public ServerTls behindProxy() {
+        return new ServerTls(contexts, handshakes, new Transport.Encrypted(List.of()));
     }
 
     public boolean hasKeys() {
@@ -132,7 +139,8 @@ public final class ServerTls implements AutoCloseable {
     public void addTo(Channel connection, Protocol protocol) {
         connection
                 .pipeline()
-                .addFirst(new TlsDetector(handshakes, executor -> newHandler(connection, protocol, executor)));
+                .addFirst(new TlsDetector(
+                        handshakes, withoutHandshake, executor -> newHandler(connection, protocol, executor)));
     }
 
     private SslHandler newHandler(Channel connection, Protocol protocol, Executor executor) {

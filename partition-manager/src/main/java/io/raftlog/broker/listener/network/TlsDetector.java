@@ -41,6 +41,7 @@ final class TlsDetector extends ChannelDuplexHandler {
     private static final int MAX_HANDSHAKE_BYTES = 2 * ServerTls.MAX_CERTIFICATE_LIST_BYTES;
 
     private final Optional<Handshakes> handshakes;
+    private final Transport withoutHandshake;
     private final Function<Executor, SslHandler> newHandler;
     private @Nullable PendingWriteQueue earlyWrites;
     private Handshakes.@Nullable Handshake handshake;
@@ -48,9 +49,14 @@ final class TlsDetector extends ChannelDuplexHandler {
     private @Nullable Future<?> silence;
     private boolean refused;
 
-    /** @param handshakes empty if the port has no TLS */
-    TlsDetector(Optional<Handshakes> handshakes, Function<Executor, SslHandler> newHandler) {
+    /**
+     * @param handshakes empty if the port has no TLS
+     * @param withoutHandshake the event for a connection that begins with plain text
+     */
+    TlsDetector(
+            Optional<Handshakes> handshakes, Transport withoutHandshake, Function<Executor, SslHandler> newHandler) {
         this.handshakes = handshakes;
+        this.withoutHandshake = withoutHandshake;
         this.newHandler = newHandler;
     }
 
@@ -76,7 +82,7 @@ final class TlsDetector extends ChannelDuplexHandler {
         if (refused || !bytes.isReadable()) {
             bytes.release();
         } else if (bytes.getByte(bytes.readerIndex()) != HANDSHAKE_RECORD) {
-            open(context, new Transport.Plain());
+            open(context, withoutHandshake);
             context.fireChannelRead(bytes);
         } else if (handshakes.isEmpty()) {
             bytes.release();

@@ -14,7 +14,7 @@ public sealed interface Transport {
     record Plain() implements Transport {}
 
     /**
-     * The TLS handshake has succeeded.
+     * The TLS handshake has succeeded, or the port is behind a proxy that ends TLS.
      *
      * @param chain the client's verified certificates, its own first; empty if it has shown none
      */

@@ -71,6 +71,7 @@ public final class TestConsole implements AutoCloseable {
                             Set.of("console.example"),
                             List.of(),
                             null,
+                            false,
                             () -> false,
                             () -> config),
                     Console.sections(),

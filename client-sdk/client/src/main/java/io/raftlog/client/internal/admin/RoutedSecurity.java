@@ -304,7 +304,8 @@ final class RoutedSecurity implements Security {
                                 each.getName(),
                                 each.getKafka(),
                                 NodeAddress.parse(each.getAdvertised()),
-                                each.getSecured())),
+                                each.getSecured(),
+                                each.getBehindProxy())),
                 map(
                         node.getClientsList(),
                         each -> new SecurityStatus.Client(

@@ -67,8 +67,8 @@ public final class ConsoleCommand extends LocalSubcommand {
             sections.add(VerifyPages.section(cluster, stdio().directory().resolve(ReportFolder.DEFAULT_PARENT)));
         });
 
-        var settings =
-                new WebServer.Settings(address, access, Set.of(), List.of(), null, () -> config.tls() != null, () -> {
+        var settings = new WebServer.Settings(
+                address, access, Set.of(), List.of(), null, false, () -> config.tls() != null, () -> {
                     local.ifPresent(cluster -> LocalAdmin.requireNodeForLogin(cluster, dataOption));
                     return config;
                 });

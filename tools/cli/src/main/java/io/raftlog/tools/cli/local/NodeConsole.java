@@ -1,6 +1,7 @@
 package io.raftlog.tools.cli.local;
 
 import io.raftlog.broker.Node;
+import io.raftlog.broker.config.ListenerSecurity;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
@@ -47,15 +48,17 @@ final class NodeConsole {
         }
         Set<String> hosts = new HashSet<>(config.hosts());
         hosts.addAll(console.hosts());
+        boolean behindProxy = console.security() == ListenerSecurity.PROXY;
         var settings = new WebServer.Settings(
                 console.listen(),
                 Access.valueOf(console.access().toUpperCase(Locale.ROOT)),
                 hosts,
                 peers(config),
                 // Passwords must not cross a network in the clear.
-                console.listen().isLoopback()
+                behindProxy || console.listen().isLoopback()
                         ? null
                         : node.keyManager().map(NodeConsole::tls).orElse(null),
+                behindProxy,
                 // In the mode open, other nodes may have no keys yet.
                 () -> node.securityMode() != SecurityMode.OPEN && listenerIsSecured,
                 () -> cluster(node, config));

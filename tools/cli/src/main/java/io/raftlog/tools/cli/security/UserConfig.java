@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +77,7 @@ final class UserConfig extends Subcommand {
     protected ExitCode run() throws Exception {
         Optional<String> password = source.read(stdio(), global(), name);
         UserListing user = UserCommand.find(this, name);
-        List<String> servers = servers(await(admin().security().status()));
+        List<String> servers = servers(await(admin().security().status()), password.isPresent());
         password.ifPresent(this::tryLogin);
         Optional<CertifiedKey> certificate = password.isPresent()
                 ? Optional.empty()
@@ -127,7 +128,7 @@ final class UserConfig extends Subcommand {
     }
 
     /** Returns the addresses of one listener on all nodes that have responded. */
-    private List<String> servers(SecurityStatus status) {
+    private List<String> servers(SecurityStatus status, boolean hasPassword) {
         if (status.nodes().stream().noneMatch(SecurityStatus.Node::hasKeys)) {
             throw CommandFailure.failed(
                     "the nodes have no keys, so clients cannot log in", "see:  raftlog security status");
@@ -136,6 +137,7 @@ final class UserConfig extends Subcommand {
         List<SecurityStatus.Listener> usable = status.nodes().stream()
                 .flatMap(node -> node.listeners().stream())
                 .filter(each -> each.kafka() == kafka && each.secured())
+                .sorted(Comparator.comparing(SecurityStatus.Listener::behindProxy))
                 .toList();
         if (usable.isEmpty()) {
             throw CommandFailure.failed(
@@ -148,6 +150,14 @@ final class UserConfig extends Subcommand {
             throw CommandFailure.usage(
                     "there is no listener \"" + chosen + "\" with security for " + format,
                     "there is: " + String.join(", ", names));
+        }
+        if (usable.stream().anyMatch(each -> each.name().equals(chosen) && each.behindProxy())) {
+            if (!hasPassword) {
+                throw CommandFailure.usage(
+                        "a proxy ends TLS for the listener \"" + chosen + "\", so no certificate logs in there",
+                        "use the user's password:  --ask-password  or  --password-from FILE");
+            }
+            say("a proxy ends TLS for this listener; if it has another CA than the nodes, put that into the settings");
         }
         return usable.stream()
                 .filter(each -> each.name().equals(chosen))

@@ -500,7 +500,7 @@ class SecuredClientPortsTest {
         }
     }
 
-    private static SSLContext serverTls(CertifiedKey key) throws Exception {
+    static SSLContext serverTls(CertifiedKey key) throws Exception {
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);
         store.setEntry("key", SecuredNodes.entry(key), new KeyStore.PasswordProtection(PASSPHRASE));

@@ -138,7 +138,7 @@ class SecuredConsoleTest {
         tls.init(new KeyManager[] {nodes.node(1).keyManager().orElseThrow()}, trust.getTrustManagers(), null);
         NodeAddress address = nodes.address("https", 1);
         var settings = new WebServer.Settings(
-                address, Access.STATUS, Set.of(), List.of(), tls, () -> true, nodes::withoutLogin);
+                address, Access.STATUS, Set.of(), List.of(), tls, false, () -> true, nodes::withoutLogin);
         List<Socket> stalled = new ArrayList<>();
         try (var server = new WebServer(settings, Console.sections(), RaftlogClient::connect)) {
             for (int i = 0; i < 300; i++) {

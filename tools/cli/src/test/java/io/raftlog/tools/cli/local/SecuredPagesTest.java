@@ -117,6 +117,7 @@ class SecuredPagesTest {
                         Set.of(),
                         List.of(),
                         null,
+                        false,
                         () -> true,
                         nodes::withoutLogin),
                 List.of(

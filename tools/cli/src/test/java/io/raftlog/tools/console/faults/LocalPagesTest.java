@@ -50,6 +50,7 @@ class LocalPagesTest {
                         Set.of(),
                         List.of(),
                         null,
+                        false,
                         () -> false,
                         cluster::clientConfig),
                 List.of(FaultsPage.section(cluster, Optional.of("my cluster")), VerifyPages.section(cluster, reports)),

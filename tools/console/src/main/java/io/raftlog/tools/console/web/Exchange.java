@@ -87,7 +87,7 @@ public final class Exchange {
     Exchange(Site site, HttpCall http) {
         this.site = site;
         this.http = http;
-        this.browser = http.remoteAddress();
+        this.browser = site.settings().behindProxy() ? http.forwardedFor() : http.remoteAddress();
         this.path = Objects.requireNonNullElse(http.uri().getRawPath(), "/");
         String query = http.uri().getRawQuery();
         this.url = query == null ? path : path + "?" + query;
@@ -397,7 +397,7 @@ public final class Exchange {
         http.addHeader(
                 "Set-Cookie",
                 cookieName(purpose) + "=" + value + "; Path=/; HttpOnly; SameSite=Strict"
-                        + (site.settings().tls() == null ? "" : "; Secure")
+                        + (site.settings().browsersUseTls() ? "; Secure" : "")
                         + (value.isEmpty() ? "; Max-Age=0" : ""));
     }
 }

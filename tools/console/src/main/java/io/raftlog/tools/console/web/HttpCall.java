@@ -11,12 +11,14 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +65,13 @@ final class HttpCall {
 
     InetAddress remoteAddress() {
         return remoteAddress;
+    }
+
+    /** The address that the last proxy has added to {@code X-Forwarded-For}, or else its own. Clients can forge the others. */
+    InetAddress forwardedFor() {
+        String hops = String.join(",", request.headers().getAll("X-Forwarded-For"));
+        String last = hops.substring(hops.lastIndexOf(',') + 1).strip();
+        return Objects.requireNonNullElse(NetUtil.createInetAddressFromIpAddressString(last), remoteAddress);
     }
 
     int localPort() {

@@ -50,6 +50,7 @@ public final class WebServer implements AutoCloseable {
      * @param hosts the accepted values of the Host header, besides {@code localhost} and IP addresses
      * @param peers other consoles of the cluster, with the same scheme. This one may be among them
      * @param tls null for plain HTTP
+     * @param behindProxy whether browsers connect with HTTPS to a proxy, which adds {@code X-Forwarded-For}
      * @param needsLogin asked for each request, because a running cluster can be secured
      * @param cluster called for each new session. Its TLS is used only with a login, and its credentials never
      */
@@ -59,10 +60,15 @@ public final class WebServer implements AutoCloseable {
             Set<String> hosts,
             List<NodeAddress> peers,
             @Nullable SSLContext tls,
+            boolean behindProxy,
             BooleanSupplier needsLogin,
             Supplier<ClientConfig> cluster) {
+        boolean browsersUseTls() {
+            return tls != null || behindProxy;
+        }
+
         String scheme() {
-            return tls == null ? "http://" : "https://";
+            return browsersUseTls() ? "https://" : "http://";
         }
     }
 
@@ -111,7 +117,8 @@ public final class WebServer implements AutoCloseable {
 
     /** Like {@link #url()}, with another name of this machine. */
     public String url(String host) {
-        return settings.scheme() + new NodeAddress(host, ((InetSocketAddress) server.localAddress()).getPort());
+        return (settings.tls() == null ? "http://" : "https://")
+                + new NodeAddress(host, ((InetSocketAddress) server.localAddress()).getPort());
     }
 
     @Override
