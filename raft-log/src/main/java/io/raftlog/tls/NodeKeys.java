@@ -3,6 +3,7 @@ package io.raftlog.tls;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
+import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -136,17 +138,17 @@ public final class NodeKeys {
         Optional<ClusterAuthority> authority = loader.authority();
         List<X509Certificate> own =
                 authority.map(ClusterAuthority::certificates).orElse(List.of());
-        List<X509Certificate> ofNodes = loader.cas(own, files.raftCa());
-        var raftCas = new TrustedCas(ofNodes);
+        TrustedCas raftCas = loader.cas(own, files.raftCa().stream());
         CertifiedKey raft = files.raft().isPresent()
                 ? loader.nodeKey(files.raft().get(), raftCas)
                 : authority.orElseThrow().issueNode(node.clusterId(), node.nodeId(), now);
         CertifiedKey server = files.server().isPresent()
                 ? loader.key(files.server().get())
                 : authority.map(ca -> ca.issueServer(hosts, now)).orElse(raft);
-        var clientCas = new TrustedCas(loader.cas(own, files.clientCa()));
-        TrustedCas handshakeCas =
-                authority.isPresent() ? clientCas : new TrustedCas(loader.cas(ofNodes, files.clientCa()));
+        TrustedCas clientCas = loader.cas(own, files.clientCa().stream());
+        TrustedCas handshakeCas = authority.isPresent()
+                ? clientCas
+                : loader.cas(own, Stream.concat(files.raftCa().stream(), files.clientCa().stream()));
         return new Loaded(
                 texts,
                 now,
@@ -216,7 +218,7 @@ public final class NodeKeys {
                     : new CertificateIdentity.None("the certificate is a node's");
         }
         if (!trust(chain).holds()) {
-            return new CertificateIdentity.None("the certificate has expired, or its CA is not trusted");
+            return new CertificateIdentity.None("the certificate has expired or is revoked, or its CA is not trusted");
         }
         try {
             current.authority().checkClient(chain);
@@ -294,15 +296,17 @@ public final class NodeKeys {
             return Optional.of(authority);
         }
 
-        List<X509Certificate> cas(List<X509Certificate> others, Optional<Path> file) throws TlsFileException {
-            List<X509Certificate> all = new ArrayList<>(others);
-            if (file.isPresent()) {
-                List<X509Certificate> cas = parse(file.get()).certificates();
+        TrustedCas cas(List<X509Certificate> authority, Stream<Path> paths) throws TlsFileException {
+            List<X509Certificate> all = new ArrayList<>(authority);
+            List<X509CRL> crls = new ArrayList<>();
+            for (Path path : paths.toList()) {
+                PemFile file = parse(path);
                 // A file may still list a CA that has been replaced, so only the last expiry matters.
-                noteExpiry(file.get(), Collections.max(cas, BY_EXPIRY));
-                all.addAll(cas);
+                noteExpiry(path, Collections.max(file.certificates(), BY_EXPIRY));
+                all.addAll(file.certificates());
+                crls.addAll(file.crls());
             }
-            return all;
+            return new TrustedCas(all, crls);
         }
 
         CertifiedKey key(TlsFiles.Pair pair) throws TlsFileException {

@@ -9,15 +9,18 @@ import java.io.StringReader;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateEncodingException;
-import java.security.cert.CertificateException;
+import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.cert.X509CRLHolder;
 import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.cert.jcajce.JcaX509CRLConverter;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.bouncycastle.openssl.PEMEncryptedKeyPair;
 import org.bouncycastle.openssl.PEMKeyPair;
@@ -26,7 +29,7 @@ import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.bouncycastle.pkcs.PKCS8EncryptedPrivateKeyInfo;
 
 /**
- * The certificates and private keys of a PEM file (RFC 7468), in the order of the file. A key may be in the form of
+ * The certificates, CRLs and private keys of a PEM file (RFC 7468), in their order. A key may be in the form of
  * PKCS #8, PKCS #1 ({@code RSA PRIVATE KEY}) or SEC 1 ({@code EC PRIVATE KEY}).
  *
  * <p>Immutable.
@@ -39,6 +42,7 @@ public final class PemFile {
 
     private final Path path;
     private final List<X509Certificate> certificates = new ArrayList<>();
+    private final List<X509CRL> crls = new ArrayList<>();
     private final List<PrivateKey> keys = new ArrayList<>();
 
     private PemFile(Path path) {
@@ -74,7 +78,7 @@ public final class PemFile {
             }
         } catch (TlsFileException e) {
             throw e;
-        } catch (IOException | CertificateException | RuntimeException e) {
+        } catch (IOException | GeneralSecurityException | RuntimeException e) {
             // The parser's message is dropped, because it may quote a part of a key.
             throw new TlsFileException(path, "is cut short or damaged", "copy the whole file again");
         }
@@ -82,9 +86,11 @@ public final class PemFile {
     }
 
     /** Ignores other blocks, such as the {@code EC PARAMETERS} that OpenSSL writes before a key. */
-    private void add(Object block) throws IOException, CertificateException {
+    private void add(Object block) throws IOException, GeneralSecurityException {
         if (block instanceof X509CertificateHolder certificate) {
             certificates.add(new JcaX509CertificateConverter().getCertificate(certificate));
+        } else if (block instanceof X509CRLHolder crl) {
+            crls.add(new JcaX509CRLConverter().getCRL(crl));
         } else if (block instanceof PrivateKeyInfo key) {
             keys.add(new JcaPEMKeyConverter().getPrivateKey(key));
         } else if (block instanceof PEMKeyPair pair) {
@@ -105,6 +111,10 @@ public final class PemFile {
             throw new TlsFileException(path, "has no certificate", PEM_HINT);
         }
         return List.copyOf(certificates);
+    }
+
+    List<X509CRL> crls() {
+        return List.copyOf(crls);
     }
 
     List<PrivateKey> keys() {

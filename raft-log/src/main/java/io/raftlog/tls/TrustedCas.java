@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
+import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.TrustManagerFactory;
@@ -21,8 +22,15 @@ final class TrustedCas {
     private static final String AUTH_TYPE = "UNKNOWN";
 
     private final @Nullable X509TrustManager validator;
+    private final List<X509CRL> crls;
 
     TrustedCas(List<X509Certificate> certificates) {
+        this(certificates, List.of());
+    }
+
+    /** @param crls trusted like the CAs beside them. An outdated one still applies, and does not shut out everybody */
+    TrustedCas(List<X509Certificate> certificates, List<X509CRL> crls) {
+        this.crls = List.copyOf(crls);
         this.validator = certificates.isEmpty() ? null : validator(certificates);
     }
 
@@ -43,10 +51,20 @@ final class TrustedCas {
 
     void checkClient(List<X509Certificate> chain) throws CertificateException {
         validator().checkClientTrusted(chain.toArray(X509Certificate[]::new), AUTH_TYPE);
+        requireUnrevoked(chain);
     }
 
     void checkServer(List<X509Certificate> chain) throws CertificateException {
         validator().checkServerTrusted(chain.toArray(X509Certificate[]::new), AUTH_TYPE);
+        requireUnrevoked(chain);
+    }
+
+    private void requireUnrevoked(List<X509Certificate> chain) throws CertificateException {
+        for (X509Certificate certificate : chain) {
+            if (crls.stream().anyMatch(crl -> crl.isRevoked(certificate))) {
+                throw new CertificateException("a CRL revokes " + certificate.getSubjectX500Principal());
+            }
+        }
     }
 
     private X509TrustManager validator() throws CertificateException {

@@ -86,6 +86,24 @@ class NodeKeysTest {
     }
 
     @Test
+    void aCrlEndsOneCertificateAndItsConnections() throws Exception {
+        var company = new TestCa();
+        Path ca = company.write(folder.resolve("ca.pem"));
+        NodeKeys keys = keys(new TlsFiles(
+                Optional.of(write(authority)), Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(ca)));
+        CertifiedKey leaked = company.issue("CN=shop");
+        NodeKeys.Trust connection = keys.trust(leaked.chain());
+        assertThat(connection.holds()).isTrue();
+
+        company.revoke(leaked, ca);
+        keys.refresh(now);
+
+        assertThat(connection.holds()).isFalse();
+        assertThat(identify(keys, leaked)).isInstanceOf(None.class);
+        assertThat(identify(keys, company.issue("CN=shop"))).isInstanceOf(CertificateIdentity.External.class);
+    }
+
+    @Test
     void aNodeRefusesItsOwnCertificateIfTheOthersWould() throws Exception {
         var company = new TestCa();
 

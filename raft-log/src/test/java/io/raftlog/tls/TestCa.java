@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -15,11 +16,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.CRLReason;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
@@ -44,6 +48,16 @@ final class TestCa {
 
     Path write(Path file) throws IOException {
         return Files.writeString(file, ca.chainPem());
+    }
+
+    /** Appends a CRL to the file. */
+    void revoke(CertifiedKey key, Path file) throws Exception {
+        Date now = Date.from(Instant.now());
+        try (var pem = new JcaPEMWriter(Files.newBufferedWriter(file, StandardOpenOption.APPEND))) {
+            pem.writeObject(new JcaX509v2CRLBuilder(NAME, now)
+                    .addCRLEntry(key.certificate().getSerialNumber(), now, CRLReason.keyCompromise)
+                    .build(new JcaContentSignerBuilder("SHA256withECDSA").build(ca.key())));
+        }
     }
 
     private static CertifiedKey sign(

@@ -422,7 +422,7 @@ public final class Logins implements AutoCloseable {
                 () -> whyInvalid(caller, epoch.updateAndGet(known -> known.or(() -> sessionEpochOf(caller))), identity)
                         .or(() -> isCaTrusted.getAsBoolean()
                                 ? Optional.empty()
-                                : Optional.of("the CA of its certificate was removed"));
+                                : Optional.of("its certificate was revoked, or its CA was removed"));
         var session = new Session(caller, identity.expiry(), whyInvalid, sessions::remove);
         sessions.add(session);
         return session;
