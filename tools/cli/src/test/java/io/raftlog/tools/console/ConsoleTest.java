@@ -4,6 +4,7 @@ import static io.raftlog.tools.console.TestConsole.send;
 import static io.raftlog.tools.console.TestConsole.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.broker.TestCluster;
 import io.raftlog.client.Serdes;
@@ -220,6 +221,21 @@ class ConsoleTest {
             for (Socket socket : stalled) {
                 socket.close();
             }
+        }
+    }
+
+    @Test
+    void aClientThatSendsWithoutReadingIsCutOff() throws Exception {
+        URI server = URI.create(console.url(Access.CHANGE));
+        byte[] requests =
+                "GET / HTTP/1.1\r\nExpect: 100-continue\r\n\r\n".repeat(1_000).getBytes(UTF_8);
+        try (var socket = new Socket(server.getHost(), server.getPort())) {
+            assertThatThrownBy(() -> {
+                        for (int i = 0; i < 1_000; i++) {
+                            socket.getOutputStream().write(requests);
+                        }
+                    })
+                    .isInstanceOf(IOException.class);
         }
     }
 

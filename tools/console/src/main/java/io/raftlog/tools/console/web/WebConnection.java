@@ -20,6 +20,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.ReferenceCountUtil;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.broker.listener.network.BoundedHttpDecoder;
 import io.raftlog.budget.MemoryPool;
@@ -89,6 +90,8 @@ final class WebConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     static void addTo(Channel channel, Slot slot, MemoryPool pool, ThreadPoolExecutor threads, Exchange.Site site) {
+        var connection = new WebConnection(channel, slot, pool, threads, site);
+        channel.pipeline().addLast(connection.new ByteCounter());
         SSLContext tls = site.settings().tls();
         if (tls != null) {
             SSLEngine engine = tls.createSSLEngine();
@@ -99,20 +102,24 @@ final class WebConnection extends SimpleChannelInboundHandler<HttpObject> {
         }
         // Tools such as netcat close their side of the connection before they read the response.
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-        var connection = new WebConnection(channel, slot, pool, threads, site);
         channel.pipeline()
                 .addLast(
-                        connection.new ByteCounter(),
                         new BoundedHttpDecoder(MAX_LINE_BYTES, MAX_HEADER_BYTES),
                         new HttpResponseEncoder(),
                         new HttpServerExpectContinueHandler(),
                         connection);
     }
 
-    /** Counts the plain text in both directions. */
+    /** Counts the bytes of the socket in both directions. */
     private final class ByteCounter extends ChannelDuplexHandler {
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
+            if (!channel.isWritable()) {
+                // The client sends without reading. Netty's own replies, such as TLS key updates, would pile up.
+                ReferenceCountUtil.release(message);
+                context.close();
+                return;
+            }
             int bytes = ((ByteBuf) message).readableBytes();
             arrivedBytes = Math.min(MAX_REQUEST_BYTES, arrivedBytes + bytes);
             memory.progress(bytes);
