@@ -169,7 +169,7 @@ public record ClusterMembership(
         void reassign(Reassignment changed) {
             reassignments = reassignments.plus(changed.partition(), changed);
             if (changed.isRebuild()) {
-                blank = without(blank, changed.partition(), changed.incoming());
+                blank = without(blank, changed.partition(), changed.rebuiltNode());
             }
         }
 

@@ -220,6 +220,22 @@ public final class Commands {
         return command(change().setMoveReplicas(MoveReplicas.newBuilder().addAllMoves(moves)));
     }
 
+    /** Like {@link #move}, but the number of target nodes becomes the partition's replication factor. */
+    public static Move resize(PartitionId partition, List<Integer> target) {
+        return move(partition, target).toBuilder()
+                .setSetsReplicationFactor(true)
+                .build();
+    }
+
+    /** Returns the commands that {@linkplain #resize resize} partitions, in pieces; none if the list is empty. */
+    public static List<Command> resizeAll(List<PlannedMove> moves) {
+        return pieces(moves.stream()
+                        .map(move -> resize(move.partition(), move.target()))
+                        .toList())
+                .map(Commands::moveReplicas)
+                .toList();
+    }
+
     /** Returns the commands that queue the moves of a plan, in pieces; none if it is empty. */
     public static List<Command> planMoves(List<PlannedMove> moves) {
         return pieces(moves.stream().map(MetadataCodec::toProto).toList())

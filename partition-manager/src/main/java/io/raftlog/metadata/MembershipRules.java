@@ -11,6 +11,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -88,15 +89,68 @@ final class MembershipRules {
                         draft.before().nameOf(partition) + " is moved twice in one request",
                         "name each partition once");
             }
-            Optional<Refusal> refusal = check(partition, move.getTargetList());
+            Optional<Refusal> refusal =
+                    check(partition, move.getTargetList()).or(() -> checkReplicaCount(partition, move));
             if (refusal.isPresent()) {
                 return draft.refused(refusal.get());
             }
             if (membership.reassignment(partition).isEmpty()) {
-                moves.towards(partition, move.getTargetList(), Reassignment.Reason.REQUESTED);
+                start(partition, move);
             }
         }
-        return moves.settled();
+        return checkCapacity(moved).map(draft::refused).orElseGet(moves::settled);
+    }
+
+    private void start(PartitionId partition, Move move) {
+        List<Integer> current = draft.replicas(partition);
+        if (move.getSetsReplicationFactor()
+                && move.getTargetCount() == current.size()
+                && current.size() != draft.before().replicationFactor(partition)) {
+            // The partition has lost replicas, and is to do without them.
+            draft.setReplicas(partition, current, current.size());
+        }
+        moves.towards(partition, move.getTargetList(), Reassignment.Reason.REQUESTED);
+    }
+
+    private Optional<Refusal> checkReplicaCount(PartitionId partition, Move move) {
+        RegisteredTopic topic = draft.before().topic(partition.topicId()).orElseThrow();
+        int count = move.getTargetCount();
+        if (move.getSetsReplicationFactor()) {
+            return TopicRules.checkReplicationFactor(count, draft.nodes().size())
+                    .or(() -> AcceptedConfigs.checkInSync(topic.configs(), count));
+        }
+        int current = draft.replicas(partition).size();
+        return count == current
+                ? Optional.empty()
+                : Optional.of(new Refusal(
+                        ErrorCode.INVALID_REPLICATION_FACTOR,
+                        move.getTargetList() + " are not " + current + " different nodes for "
+                                + draft.before().nameOf(partition),
+                        "a move keeps the number of replicas; to change it: "
+                                + ShellCommand.of("topic alter", topic.name()).with("--replicas", "COUNT")));
+    }
+
+    /** Refuses additional replicas that a node cannot hold, together with those that are on their way to it. */
+    private Optional<Refusal> checkCapacity(Set<PartitionId> moved) {
+        ClusterMembership after = draft.membership();
+        List<Integer> receivers = moved.stream()
+                .flatMap(partition -> after.reassignment(partition).stream())
+                .filter(Reassignment::isResize)
+                .flatMap(step -> step.incoming().stream())
+                .distinct()
+                .sorted()
+                .toList();
+        for (int nodeId : receivers) {
+            RegisteredNode node = draft.before().node(nodeId).orElseThrow();
+            int replicas = draft.replicasOn(nodeId)
+                    + (int) after.reassignments().values().stream()
+                            .filter(step -> step.adds(nodeId) && !step.isRebuild())
+                            .count();
+            if (replicas > node.capacity()) {
+                return Optional.of(ReplicaPlacement.refusal(node, replicas));
+            }
+        }
+        return Optional.empty();
     }
 
     private Optional<Refusal> check(PartitionId partition, List<Integer> target) {
@@ -113,12 +167,12 @@ final class MembershipRules {
                     "wait for that, or cancel it: raftlog partition cancel "
                             + draft.before().nameOf(partition)));
         }
-        if (target.size() != current.size() || new HashSet<>(target).size() != target.size()) {
+        if (target.isEmpty() || new HashSet<>(target).size() != target.size()) {
             return Optional.of(new Refusal(
                     ErrorCode.INVALID_PLACEMENT,
-                    target + " are not " + current.size() + " different nodes for "
+                    target + " is not a list of distinct nodes for "
                             + draft.before().nameOf(partition),
-                    "a move keeps the number of replicas; it is " + current.size()));
+                    "name one node for each replica"));
         }
         for (int nodeId : target) {
             if (!current.contains(nodeId) && !draft.isActive(nodeId)) {
@@ -139,22 +193,25 @@ final class MembershipRules {
         if (inProgress.isRebuild()) {
             return refuse(
                     ErrorCode.CHANGE_IN_PROGRESS,
-                    "the replica of " + draft.before().nameOf(partition) + " on node " + inProgress.incoming()
+                    "the replica of " + draft.before().nameOf(partition) + " on node " + inProgress.rebuiltNode()
                             + " is being rebuilt; the partition is under-replicated until then",
                     "see the progress: raftlog partition list");
         }
-        if (inProgress.outgoing() == Reassignment.NO_NODE) {
+        if (inProgress.isRecovery() || inProgress.reason() == Reassignment.Reason.REPLENISH) {
             return refuse(
                     ErrorCode.CHANGE_IN_PROGRESS,
                     draft.before().nameOf(partition) + " has lost replicas, and is under-replicated until they are"
                             + " replaced",
                     "see the progress: raftlog partition list");
         }
-        // A repair may be stuck on its receiver. After the cancellation the planner chooses again.
-        boolean startedRepair = membership.state(inProgress.outgoing()) == NodeState.DOWN
-                && inProgress.phase() == Reassignment.Phase.ADDING;
-        if (membership.state(inProgress.outgoing()) != NodeState.ACTIVE && !startedRepair) {
-            return draft.refused(inactive(inProgress.outgoing()));
+        if (!inProgress.isResize()) {
+            int outgoing = inProgress.outgoing().get(0);
+            // A repair may be stuck on its receiver. After the cancellation the planner chooses again.
+            boolean startedRepair =
+                    membership.state(outgoing) == NodeState.DOWN && inProgress.phase() == Reassignment.Phase.ADDING;
+            if (membership.state(outgoing) != NodeState.ACTIVE && !startedRepair) {
+                return draft.refused(inactive(outgoing));
+            }
         }
         moves.cancel(inProgress);
         return moves.settled();
@@ -164,7 +221,7 @@ final class MembershipRules {
         PartitionId partition = PartitionIds.fromProto(replica.getPartition());
         int nodeId = replica.getNodeId();
         Reassignment step = membership.reassignment(partition).orElse(null);
-        if (step != null && step.incoming() == nodeId) {
+        if (step != null && step.adds(nodeId)) {
             if (step.phase() == Reassignment.Phase.REVERTING) {
                 return draft.done(); // The replica is already being removed.
             }
@@ -184,6 +241,15 @@ final class MembershipRules {
         if (step != null && (membership.isPaused(step) || (replica.getOvertakes() && step.needsVoteOf(nodeId)))) {
             // This step may never end, so the replica must not wait for it.
             moves.rebuildBefore(step, nodeId);
+            return moves.settled();
+        }
+        if (step != null && step.shrinksTo(nodeId)) {
+            // The rebuild needs the replicas that would be dropped. After a revert, the node requests it again.
+            if (step.phase() == Reassignment.Phase.QUEUED) {
+                moves.rebuild(partition, nodeId);
+            } else if (step.phase() == Reassignment.Phase.ADDING) {
+                moves.cancel(step);
+            }
             return moves.settled();
         }
         if (step != null) {
@@ -211,12 +277,12 @@ final class MembershipRules {
             }
             case ADDING -> added(step);
             case REVERTING -> {
-                draft.change(it -> it.leave(step.partition(), step.incoming()));
+                step.incoming().forEach(nodeId -> draft.change(it -> it.leave(step.partition(), nodeId)));
                 moves.end(step.partition());
             }
             case REMOVING -> {
                 moves.reassign(step.in(Reassignment.Phase.WIPING));
-                if (membership.state(step.incoming()) == NodeState.DOWN) {
+                if (membership.state(step.rebuiltNode()) == NodeState.DOWN) {
                     moves.abandonRebuild(step.in(Reassignment.Phase.WIPING));
                 }
             }
@@ -233,11 +299,13 @@ final class MembershipRules {
 
     private void added(Reassignment step) {
         if (!step.isRebuild()) {
-            List<Integer> current = draft.replicas(step.partition());
-            draft.setReplicas(step.partition(), step.appliedTo(current));
-            if (step.outgoing() != Reassignment.NO_NODE) {
-                draft.change(it -> it.leave(step.partition(), step.outgoing()));
+            List<Integer> replicas = step.appliedTo(draft.replicas(step.partition()));
+            if (step.isResize() && step.reason() == Reassignment.Reason.REQUESTED) {
+                draft.setReplicas(step.partition(), replicas, replicas.size());
+            } else {
+                draft.setReplicas(step.partition(), replicas);
             }
+            step.outgoing().forEach(nodeId -> draft.change(it -> it.leave(step.partition(), nodeId)));
         }
         moves.towards(step.partition(), step.target(), step.reason());
     }

@@ -269,8 +269,8 @@ public final class MetadataCodec {
         return ReassignmentStep.newBuilder()
                 .setPartition(PartitionIds.toProto(step.partition()))
                 .addAllTarget(step.target())
-                .setIncoming(step.incoming())
-                .setOutgoing(step.outgoing())
+                .addAllIncoming(step.incoming())
+                .addAllOutgoing(step.outgoing())
                 .setPhase(ReassignmentStep.Phase.valueOf(step.phase().name()))
                 .setTerm(step.term())
                 .addAllObsolete(step.obsolete())
@@ -282,8 +282,8 @@ public final class MetadataCodec {
         return new Reassignment(
                 PartitionIds.fromProto(step.getPartition()),
                 step.getTargetList(),
-                step.getIncoming(),
-                step.getOutgoing(),
+                step.getIncomingList(),
+                step.getOutgoingList(),
                 Reassignment.Phase.valueOf(step.getPhase().name()),
                 step.getTerm(),
                 step.getObsoleteList(),

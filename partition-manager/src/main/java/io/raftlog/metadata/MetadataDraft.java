@@ -184,9 +184,18 @@ final class MetadataDraft {
     }
 
     void setReplicas(PartitionId partition, List<Integer> nodeIds) {
+        PartitionAssignment changed =
+                changedReplicas.getOrDefault(partition.topicId(), Map.of()).get(partition.partition());
+        setReplicas(
+                partition,
+                nodeIds,
+                changed == null ? before.replicationFactor(partition) : changed.replicationFactor());
+    }
+
+    void setReplicas(PartitionId partition, List<Integer> nodeIds, int replicationFactor) {
         changedReplicas
                 .computeIfAbsent(partition.topicId(), id -> new HashMap<>())
-                .put(partition.partition(), new PartitionAssignment(nodeIds));
+                .put(partition.partition(), new PartitionAssignment(nodeIds, replicationFactor));
         change(it -> it.keepReplicas(partition, nodeIds));
     }
 

@@ -119,6 +119,26 @@ public final class MetadataImage {
         return topics.replicas(partition);
     }
 
+    /** How many replicas a partition should have. The partition must exist. */
+    public int replicationFactor(PartitionId id) {
+        return topic(id.topicId())
+                .orElseThrow()
+                .partitions()
+                .get(id.partition())
+                .replicationFactor();
+    }
+
+    /** The {@link #replicationFactor} once the partition's reassignment, if any, is complete. */
+    public int targetReplicationFactor(PartitionId id) {
+        return membership()
+                .reassignment(id)
+                .filter(step ->
+                        step.reason() == Reassignment.Reason.REQUESTED && step.phase() != Reassignment.Phase.REVERTING)
+                .map(step -> step.target().size())
+                .filter(size -> size != replicas(id).size())
+                .orElseGet(() -> replicationFactor(id));
+    }
+
     /** The number of replicas on a node, without those that it is still receiving. */
     public int replicasOn(int nodeId) {
         return topics.load(nodeId).replicas();

@@ -174,8 +174,12 @@ final class MetadataSnapshotCodec {
                 .setCreatedAtMs(topic.createdAtMs())
                 .setOwner(topic.owner());
         topic.partitions()
-                .forEach(partition ->
-                        builder.addPartitions(SnapshotPartition.newBuilder().addAllReplicas(partition.replicas())));
+                .forEach(partition -> builder.addPartitions(SnapshotPartition.newBuilder()
+                        .addAllReplicas(partition.replicas())
+                        .setReplicationFactor(
+                                partition.replicationFactor() == topic.replicationFactor()
+                                        ? 0
+                                        : partition.replicationFactor())));
         return builder.build();
     }
 
@@ -185,7 +189,9 @@ final class MetadataSnapshotCodec {
                 topic.getName(),
                 topic.getReplicationFactor(),
                 topic.getPartitionsList().stream()
-                        .map(partition -> new PartitionAssignment(partition.getReplicasList()))
+                        .map(partition -> new PartitionAssignment(
+                                partition.getReplicasList(),
+                                Math.max(topic.getReplicationFactor(), partition.getReplicationFactor())))
                         .toList(),
                 new TreeMap<>(topic.getConfigsMap()),
                 topic.getCreatedAtMs(),

@@ -9,8 +9,9 @@ import java.util.List;
  * <p>Immutable.
  *
  * @param replicas node ids, all different; the first is the preferred leader
+ * @param replicationFactor how many replicas the partition should have. It has fewer until lost ones are replaced
  */
-public record PartitionAssignment(List<Integer> replicas) {
+public record PartitionAssignment(List<Integer> replicas, int replicationFactor) {
     public PartitionAssignment {
         replicas = List.copyOf(replicas);
         if (replicas.isEmpty() || new HashSet<>(replicas).size() != replicas.size()) {

@@ -5,15 +5,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * An ongoing change of a partition's replicas. If several replicas move, they do so one at a time. Below are the phases
- * of each kind of change. {@code incoming} is the node that gains a replica, and {@code outgoing} is the node that
- * loses one.
+ * An ongoing change of a partition's replicas. If several replicas move, they do so one at a time. A change of the
+ * replication factor is a single step, so that a cancellation never leaves an even number of replicas. Below are the
+ * phases of each kind of change. {@code incoming} are the nodes that gain a replica in this step, and {@code outgoing}
+ * those that lose one.
  *
  * <pre>
  * a move, from outgoing to incoming:      QUEUED → ADDING → done, or again for the next replica
  * a cancelled move:                       ADDING → REVERTING → ended
  * a rebuild, incoming = outgoing:         REMOVING → WIPING → QUEUED → ADDING → done
- * an additional replica, no outgoing:     QUEUED → ADDING → done
+ * more replicas, no outgoing:             QUEUED → ADDING → done
+ * fewer replicas, no incoming:            QUEUED → ADDING → done
  * a recovery, no incoming or outgoing:    RECOVERING, RECREATING or SHRINKING → done
  * </pre>
  *
@@ -28,22 +30,22 @@ import java.util.stream.Stream;
 public record Reassignment(
         PartitionId partition,
         List<Integer> target,
-        int incoming,
-        int outgoing,
+        List<Integer> incoming,
+        List<Integer> outgoing,
         Phase phase,
         long term,
         List<Integer> obsolete,
         Reason reason) {
 
-    /** The value of {@code incoming} or {@code outgoing} if there is no such node. */
+    /** Stands for a node id if there is no such node. */
     public static final int NO_NODE = 0;
     /** The step that the reassignment has to execute next. */
     public enum Phase {
         /** The reassignment is queued, because the number of concurrent copies is limited to save bandwidth. */
         QUEUED,
-        /** The incoming node catches up as a non-voting member, and then replaces the outgoing node as a voter. */
+        /** Each incoming node catches up as a non-voting member and becomes a voter. The outgoing nodes leave. */
         ADDING,
-        /** The move was cancelled, and the incoming node is being removed from the group. */
+        /** The move was cancelled, and the incoming nodes are being removed from the group. */
         REVERTING,
         /** The lost or damaged replica is removed from its group. */
         REMOVING,
@@ -86,12 +88,14 @@ public record Reassignment(
 
     public Reassignment {
         target = List.copyOf(target);
+        incoming = List.copyOf(incoming);
+        outgoing = List.copyOf(outgoing);
         obsolete = List.copyOf(obsolete);
     }
 
     /** Creates a move that an operator has requested. */
     public Reassignment(PartitionId partition, List<Integer> target, int incoming, int outgoing, Phase phase) {
-        this(partition, target, incoming, outgoing, phase, 0, List.of(), Reason.REQUESTED);
+        this(partition, target, List.of(incoming), List.of(outgoing), phase, 0, List.of(), Reason.REQUESTED);
     }
 
     /** Whether this is a step of a recovery from a lost majority. */
@@ -104,23 +108,43 @@ public record Reassignment(
         return phase == Phase.RECOVERING || phase == Phase.RECREATING;
     }
 
-    /**
-     * Returns the replicas with the incoming node in place of the outgoing one. If there is no outgoing node, the
-     * incoming node is added.
-     */
+    /** Returns the replicas after this step. In a move, the incoming node takes the position of the outgoing one. */
     public List<Integer> appliedTo(List<Integer> replicas) {
-        return outgoing == NO_NODE
-                ? Stream.concat(replicas.stream(), Stream.of(incoming)).toList()
-                : replicas.stream().map(id -> id == outgoing ? incoming : id).toList();
+        return isResize()
+                ? Stream.concat(replicas.stream().filter(id -> !outgoing.contains(id)), incoming.stream())
+                        .toList()
+                : replicas.stream()
+                        .map(id -> outgoing.contains(id) ? incoming.get(0) : id)
+                        .toList();
+    }
+
+    /** Whether this step changes the number of replicas. */
+    public boolean isResize() {
+        return incoming.size() != outgoing.size();
+    }
+
+    /** Whether this step drops replicas, and relies on the one of the given node instead. */
+    public boolean shrinksTo(int nodeId) {
+        return incoming.size() < outgoing.size() && target.contains(nodeId);
+    }
+
+    /** Whether the node gains a replica in this step. */
+    public boolean adds(int nodeId) {
+        return incoming.contains(nodeId);
+    }
+
+    /** The node of a {@linkplain #isRebuild rebuild}. */
+    int rebuiltNode() {
+        return incoming.get(0);
     }
 
     /** Whether this reassignment rebuilds a replica on the same node, instead of moving it to another node. */
     public boolean isRebuild() {
-        return incoming == outgoing && !isRecovery();
+        return incoming.equals(outgoing) && !isRecovery();
     }
 
     public boolean involves(int nodeId) {
-        return incoming == nodeId || outgoing == nodeId;
+        return adds(nodeId) || outgoing.contains(nodeId);
     }
 
     /** Whether a repair may take the place of this move: the cluster has chosen its nodes, and it has not started. */

@@ -95,7 +95,7 @@ public final class RecoveryPlan {
                 surveys.getOrDefault(nodeId, NodeSurvey.getDefaultInstance()).getMetadata();
         metadataLost = !hasQuorum(metadata.apply(metadataSource), nodeId -> hasEntries(metadata.apply(nodeId)));
         term = nextTerm();
-        image.topics().values().forEach(topic -> topic.replicas().forEach((id, nodes) -> plan(topic, id, nodes)));
+        image.topics().values().forEach(topic -> topic.replicas().forEach(this::plan));
         abandoned.addAll(strays());
         surveys.forEach((nodeId, survey) -> {
             if (metadataLost && survey.getMetadata().getClosed()) {
@@ -185,7 +185,7 @@ public final class RecoveryPlan {
         return 2 * voters.stream().filter(votes).count() > voters.size();
     }
 
-    private void plan(RegisteredTopic topic, PartitionId id, List<Integer> assigned) {
+    private void plan(PartitionId id, List<Integer> assigned) {
         SortedMap<Integer, ReplicaSurvey> usable = remaining(id, RecoveryPlan::hasEntries);
         // Ties go to the first node in the assignment, so that a repeated recovery has the same winner.
         Optional<Map.Entry<Integer, ReplicaSurvey>> newest = usable.entrySet().stream()
@@ -209,9 +209,7 @@ public final class RecoveryPlan {
 
         List<Integer> voters = configuration.getVotersList();
         boolean involvesLost = Stream.of(
-                        assigned,
-                        voters,
-                        inProgress.map(step -> List.of(step.incoming())).orElse(List.of()))
+                        assigned, voters, inProgress.map(Reassignment::incoming).orElse(List.of()))
                 .anyMatch(nodeIds -> !Collections.disjoint(nodeIds, lost));
         // If metadata entries are lost, the assignment may not reflect the latest replica moves. The group's Raft
         // configuration then overrides the assignment.
@@ -223,7 +221,7 @@ public final class RecoveryPlan {
             List<Integer> kept = voters.stream()
                     .filter(votes)
                     .sorted(Comparator.comparingInt(nodeId -> rank(assigned, nodeId)))
-                    .limit(topic.replicationFactor())
+                    .limit(image.replicationFactor(id))
                     .toList();
             addStep(id, kept, Phase.SHRINKING);
         }
@@ -254,17 +252,10 @@ public final class RecoveryPlan {
         image.topic(id.topicId())
                 .ifPresent(topic ->
                         obsolete.addAll(topic.partitions().get(id.partition()).replicas()));
-        image.membership().reassignment(id).ifPresent(step -> obsolete.add(step.incoming()));
+        image.membership().reassignment(id).ifPresent(step -> obsolete.addAll(step.incoming()));
         obsolete.removeIf(nodeId -> target.contains(nodeId) || !survivors.containsKey(nodeId));
         steps.add(new Reassignment(
-                id,
-                target,
-                Reassignment.NO_NODE,
-                Reassignment.NO_NODE,
-                phase,
-                term,
-                List.copyOf(obsolete),
-                Reassignment.Reason.REQUESTED));
+                id, target, List.of(), List.of(), phase, term, List.copyOf(obsolete), Reassignment.Reason.REQUESTED));
     }
 
     /** The partition's replicas on the surviving nodes, usable or not. */
@@ -283,7 +274,7 @@ public final class RecoveryPlan {
         return image.membership().hasLeft(id, nodeId)
                 || image.membership()
                         .reassignment(id)
-                        .filter(step -> step.phase() == Phase.WIPING && step.incoming() == nodeId)
+                        .filter(step -> step.phase() == Phase.WIPING && step.adds(nodeId))
                         .isPresent();
     }
 

@@ -80,8 +80,8 @@ public final class RecoveryRules {
         for (Reassignment step : steps) {
             List<Integer> target = step.target();
             if (!step.isRecovery()
-                    || step.incoming() != Reassignment.NO_NODE
-                    || step.outgoing() != Reassignment.NO_NODE
+                    || !step.incoming().isEmpty()
+                    || !step.outgoing().isEmpty()
                     || draft.replicas(step.partition()).isEmpty()
                     || target.isEmpty()
                     || Set.copyOf(target).size() != target.size()

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  *
  * <p>Immutable.
  *
+ * @param replicationFactor the lowest one of its partitions, which a reassignment changes one by one
  * @param partitions by partition number
  * @param configs only the values set for this topic
  * @param owner the principal whose {@link UserShare} the replicas count for, or {@link UserShare#NO_OWNER}
@@ -108,12 +109,20 @@ public record RegisteredTopic(
     RegisteredTopic withReplicas(Map<Integer, PartitionAssignment> changed) {
         List<PartitionAssignment> all = new ArrayList<>(partitions);
         changed.forEach(all::set);
-        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, owner);
+        return withPartitions(all, owner);
     }
 
     RegisteredTopic withMorePartitions(List<PartitionAssignment> added, String newOwner) {
         List<PartitionAssignment> all = new ArrayList<>(partitions);
         all.addAll(added);
-        return new RegisteredTopic(id, name, replicationFactor, all, configs, createdAtMs, newOwner);
+        return withPartitions(all, newOwner);
+    }
+
+    private RegisteredTopic withPartitions(List<PartitionAssignment> all, String newOwner) {
+        int lowest = all.stream()
+                .mapToInt(PartitionAssignment::replicationFactor)
+                .min()
+                .orElseThrow();
+        return new RegisteredTopic(id, name, lowest, all, configs, createdAtMs, newOwner);
     }
 }

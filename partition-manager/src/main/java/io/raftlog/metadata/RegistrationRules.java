@@ -105,7 +105,7 @@ final class RegistrationRules {
         markMetadataLost(node);
         boolean replaceable = true;
         for (Reassignment reassignment : draft.membership().reassignments().values()) {
-            boolean isIncoming = reassignment.incoming() == nodeId;
+            boolean isIncoming = reassignment.adds(nodeId);
             if (reassignment.isRebuild() && isIncoming) {
                 moves.reassign(reassignment.in(Reassignment.Phase.REMOVING));
             } else if (isIncoming || draft.holds(reassignment.partition(), nodeId)) {

@@ -22,13 +22,22 @@ final class ReplicaMoves {
     /**
      * Queues the next replica move that brings the partition closer to the target. If only the order of the replicas
      * differs, they are reordered immediately. Target nodes that are no longer active are skipped, so the replicas
-     * meant for them stay where they are.
+     * meant for them stay where they are. Replicas are added before any moves, and dropped after the last one.
      */
     void towards(PartitionId partition, List<Integer> target, Reassignment.Reason reason) {
         List<Integer> current = draft.replicas(partition);
         List<Integer> outgoing = without(current, target);
         List<Integer> incoming =
                 without(target, current).stream().filter(draft::isActive).toList();
+        int missing = target.size() - current.size();
+        if (missing > 0 && incoming.size() >= missing) {
+            resize(partition, target, incoming.subList(0, missing), List.of(), reason);
+            return;
+        }
+        if (missing < 0 && current.containsAll(target)) {
+            resize(partition, target, List.of(), outgoing, reason);
+            return;
+        }
         if (!incoming.isEmpty() && !outgoing.isEmpty()) {
             // A replica stays in its rack if it can, so that the partition keeps its racks between two steps.
             int to = incoming.stream()
@@ -39,12 +48,22 @@ final class ReplicaMoves {
             reassign(new Reassignment(partition, target, to, from, Reassignment.Phase.QUEUED).withReason(reason));
             return;
         }
-        if (outgoing.isEmpty() && !current.equals(target)) {
+        if (missing == 0 && outgoing.isEmpty() && !current.equals(target)) {
             draft.setReplicas(partition, target);
         }
         if (draft.membership().reassignment(partition).isPresent()) {
             end(partition);
         }
+    }
+
+    private void resize(
+            PartitionId partition,
+            List<Integer> target,
+            List<Integer> incoming,
+            List<Integer> outgoing,
+            Reassignment.Reason reason) {
+        reassign(new Reassignment(
+                partition, target, incoming, outgoing, Reassignment.Phase.QUEUED, 0, List.of(), reason));
     }
 
     private Optional<Integer> inRackOf(int nodeId, List<Integer> nodeIds) {
@@ -61,16 +80,8 @@ final class ReplicaMoves {
                 .reassignment(partition)
                 .map(inProgress -> replaces(move, inProgress))
                 .orElse(true);
-        if (!free || !isValid(move) || !isStillNeeded(move)) {
-            return;
-        }
-        List<Integer> target = move.target();
-        if (target.size() > move.from().size()) {
-            int incoming = target.get(target.size() - 1);
-            reassign(new Reassignment(partition, target, incoming, Reassignment.NO_NODE, Reassignment.Phase.QUEUED)
-                    .withReason(move.reason()));
-        } else {
-            towards(partition, target, move.reason());
+        if (free && isValid(move) && isStillNeeded(move)) {
+            towards(partition, move.target(), move.reason());
         }
     }
 
@@ -95,8 +106,8 @@ final class ReplicaMoves {
         if (target.size() == current.size()) {
             return true;
         }
-        RegisteredTopic topic = draft.before().topic(move.partition().topicId()).orElseThrow();
-        return target.size() <= topic.replicationFactor()
+        return move.reason() == Reassignment.Reason.REPLENISH
+                && target.size() <= draft.before().replicationFactor(move.partition())
                 && target.subList(0, current.size()).equals(current);
     }
 
@@ -140,11 +151,12 @@ final class ReplicaMoves {
     }
 
     /**
-     * Starts a rebuild in place of a step that waits. An operator's move continues afterwards. The planner or the damaged
-     * replica's node requests any other again.
+     * Starts a rebuild in place of a step that waits. An operator's move continues afterwards, unless it changes the
+     * replication factor. The planner or the damaged replica's node requests any other again.
      */
     void rebuildBefore(Reassignment queued, int nodeId) {
-        if (queued.reason() == Reassignment.Reason.REQUESTED) {
+        if (queued.reason() == Reassignment.Reason.REQUESTED
+                && queued.target().size() == draft.replicas(queued.partition()).size()) {
             reassign(
                     new Reassignment(queued.partition(), queued.target(), nodeId, nodeId, Reassignment.Phase.REMOVING));
         } else {
@@ -152,12 +164,12 @@ final class ReplicaMoves {
         }
     }
 
-    /** Gives a node a state in which it receives no replicas, and ends the copies to it. */
+    /** Gives a node a state in which it receives no replicas, and ends the steps that rely on it. */
     Decision deactivate(int nodeId, NodeState state) {
         Collection<Reassignment> inProgress = draft.membership().reassignments().values();
         draft.change(it -> it.setState(nodeId, state));
         for (Reassignment step : inProgress) {
-            if (step.incoming() != nodeId || step.phase() == Reassignment.Phase.REVERTING) {
+            if (!(step.adds(nodeId) || step.shrinksTo(nodeId)) || step.phase() == Reassignment.Phase.REVERTING) {
                 continue;
             }
             if (!step.isRebuild()) {
@@ -179,7 +191,8 @@ final class ReplicaMoves {
         Collection<Reassignment> inProgress = draft.membership().reassignments().values();
         draft.change(it -> it.setState(nodeId, NodeState.ACTIVE));
         inProgress.stream()
-                .filter(move -> !move.isRebuild() && move.outgoing() == nodeId)
+                .filter(move ->
+                        !move.isRebuild() && !move.isResize() && move.outgoing().contains(nodeId))
                 .filter(move -> move.phase() == Reassignment.Phase.QUEUED)
                 .forEach(this::cancel);
         return settled();
@@ -191,13 +204,13 @@ final class ReplicaMoves {
      */
     void abandonRebuild(Reassignment step) {
         PartitionId partition = step.partition();
-        List<Integer> others = without(draft.replicas(partition), List.of(step.incoming()));
+        List<Integer> others = without(draft.replicas(partition), step.incoming());
         if (step.phase() == Reassignment.Phase.ADDING) {
             reassign(step.in(Reassignment.Phase.REMOVING));
         } else if (step.phase() != Reassignment.Phase.REMOVING && !others.isEmpty()) {
             end(partition);
             draft.setReplicas(partition, others);
-            draft.change(it -> it.leave(partition, step.incoming()));
+            draft.change(it -> it.leave(partition, step.rebuiltNode()));
         }
     }
 

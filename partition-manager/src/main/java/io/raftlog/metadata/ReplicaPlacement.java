@@ -156,8 +156,7 @@ public final class ReplicaPlacement {
      * Assigns partitions one at a time, so that each assignment accounts for the earlier ones. At least
      * {@code replicationFactor} nodes must be active.
      *
-     * @param assignments the nodes that the client has chosen for each partition; empty to choose them here. The
-     *     replication factor is odd, so a node is added to an even number of them, or dropped
+     * @param assignments the nodes that the client has chosen for each partition; empty to choose them here
      */
     List<PartitionAssignment> place(int partitions, int replicationFactor, List<List<Integer>> assignments) {
         List<PartitionAssignment> placed = new ArrayList<>(partitions);
@@ -197,7 +196,7 @@ public final class ReplicaPlacement {
                 "create fewer partitions, delete another topic of the owner, or let an admin create the partitions");
     }
 
-    private static Refusal refusal(RegisteredNode node, int replicas) {
+    static Refusal refusal(RegisteredNode node, int replicas) {
         return new Refusal(
                 ErrorCode.LIMIT_EXCEEDED,
                 "node " + node.nodeId() + " would hold " + replicas + " replicas, more than " + node.capacity()
@@ -281,6 +280,6 @@ public final class ReplicaPlacement {
         replicas += picked.size();
         picked.get(0).leaders++;
         picked.get(0).topicLeaders++;
-        return new PartitionAssignment(nodeIds);
+        return new PartitionAssignment(nodeIds, nodeIds.size());
     }
 }

@@ -75,7 +75,7 @@ final class TopicDecisions {
         command.getUnsetConfigsList().forEach(configs::remove);
         int partitions = command.getPartitions() == 0 ? topic.partitions().size() : command.getPartitions();
         Optional<Refusal> refusal = checkUnset(command)
-                .or(() -> TopicConfigs.check(configs, topic.replicationFactor()))
+                .or(() -> TopicConfigs.check(configs, replicationFactor(topic)))
                 .or(() -> checkMorePartitions(topic, partitions, command));
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
@@ -91,7 +91,7 @@ final class TopicDecisions {
             placement.avoid(command.getSilentNodesList());
             added = placement.place(
                     partitions - topic.partitions().size(),
-                    topic.replicationFactor(),
+                    replicationFactor(topic),
                     nodeIds(command.getAssignmentsList()));
             Optional<Refusal> overCapacity = placement.refusal();
             if (overCapacity.isPresent()) {
@@ -118,6 +118,14 @@ final class TopicDecisions {
         draft.delete(topic);
         // A leaving node may have held its last replicas in this topic.
         return new ReplicaMoves(draft).settled();
+    }
+
+    /** The topic's replication factor once the reassignments in progress are complete. */
+    private int replicationFactor(RegisteredTopic topic) {
+        return topic.partitionIds()
+                .mapToInt(draft.before()::targetReplicationFactor)
+                .min()
+                .orElseThrow();
     }
 
     private Optional<Refusal> checkNewPartitions(int count, int replicationFactor, List<List<Integer>> assignments) {
@@ -159,7 +167,7 @@ final class TopicDecisions {
         return partitions == current
                 ? Optional.empty()
                 : checkNewPartitions(
-                        partitions - current, topic.replicationFactor(), nodeIds(command.getAssignmentsList()));
+                        partitions - current, replicationFactor(topic), nodeIds(command.getAssignmentsList()));
     }
 
     private static List<List<Integer>> nodeIds(List<AssignedNodes> assignments) {

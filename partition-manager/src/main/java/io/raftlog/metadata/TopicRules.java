@@ -59,18 +59,6 @@ public final class TopicRules {
     }
 
     /**
-     * Rounds the replication factor that a Kafka client requests to an odd number, because an even factor tolerates no
-     * more failures than the odd factor below it. Factors 2 and 4 are rounded up if there are enough nodes. Otherwise,
-     * 2 is rounded down to 1 instead of being refused, because 2 is the default of many tools.
-     */
-    public static int oddReplicationFactor(int requested, int nodes) {
-        if ((requested == 2 || requested == 4) && nodes > requested) {
-            return requested + 1;
-        }
-        return requested == 2 ? 1 : requested;
-    }
-
-    /**
      * Validates the manual replica assignments of new partitions. Returns the first violation, if any.
      *
      * @param assignments the nodes of each partition
@@ -88,8 +76,7 @@ public final class TopicRules {
                         ErrorCode.INVALID_PLACEMENT,
                         nodes + " is not a list of distinct, active nodes",
                         "choose among " + new TreeSet<>(activeNodes)));
-            } else if (nodes.size() != assignments.get(0).size()
-                    || oddReplicationFactor(nodes.size(), activeNodes.size()) != replicationFactor) {
+            } else if (nodes.size() != replicationFactor) {
                 return Optional.of(Refusal.of(
                         ErrorCode.INVALID_PLACEMENT,
                         nodes + " does not have the same number of replicas as the topic's other partitions"));
@@ -98,12 +85,14 @@ public final class TopicRules {
         return Optional.empty();
     }
 
-    static Optional<Refusal> checkReplicationFactor(int replicationFactor, int nodes) {
+    /** Returns a refusal unless a partition can have this many replicas on that many nodes. */
+    public static Optional<Refusal> checkReplicationFactor(int replicationFactor, int nodes) {
         if (!REPLICATION_FACTORS.contains(replicationFactor)) {
             return Optional.of(new Refusal(
                     ErrorCode.INVALID_REPLICATION_FACTOR,
                     "replication factor " + replicationFactor + " is not 1, 3 or 5",
-                    "an even number tolerates no more failures than the odd number below it"));
+                    "an even number tolerates no more failures than the odd number below it; use replication factor "
+                            + (nodes >= 3 ? 3 : 1)));
         }
         if (replicationFactor > nodes) {
             return Optional.of(new Refusal(

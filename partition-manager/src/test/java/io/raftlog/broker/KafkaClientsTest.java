@@ -6,6 +6,7 @@ import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.protocol.v1.PauseMovesRequest;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tier.Slow;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterPartitionReassignmentsOptions;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.CreateTopicsResult;
@@ -45,6 +47,7 @@ import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ElectionNotNeededException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.NoReassignmentInProgressException;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.errors.SecurityDisabledException;
@@ -173,7 +176,8 @@ class KafkaClientsTest {
         try (Admin admin = kafka.admin(1)) {
             CreateTopicsResult created = admin.createTopics(List.of(
                     new NewTopic("streamed", Optional.of(5), Optional.empty()).configs(ofStreams),
-                    new NewTopic("mirrored", 1, (short) 2).configs(Map.of("min.insync.replicas", "1")),
+                    new NewTopic("even", 1, (short) 2),
+                    new NewTopic("mirrored", 1, (short) 3).configs(Map.of("min.insync.replicas", "1")),
                     new NewTopic("on-all", 1, (short) 3).configs(Map.of("min.insync.replicas", "3"))));
 
             assertThat(get(created.numPartitions("streamed"))).isEqualTo(5);
@@ -183,6 +187,9 @@ class KafkaClientsTest {
                             .get("min.insync.replicas")
                             .value())
                     .isEqualTo("1");
+            assertThatThrownBy(() -> get(created.replicationFactor("even")))
+                    .hasCauseInstanceOf(InvalidReplicationFactorException.class)
+                    .hasMessageContaining("use replication factor 3");
             assertThatThrownBy(() -> get(created.replicationFactor("on-all")))
                     .hasCauseInstanceOf(InvalidConfigurationException.class)
                     .hasMessageContaining("on disk on 2 of 3 replicas");
@@ -204,9 +211,7 @@ class KafkaClientsTest {
     @Test
     void newPartitionsFollowExplicitAssignments() throws Exception {
         try (Admin admin = kafka.admin(4)) {
-            get(admin.createTopics(List.of(
-                            new NewTopic("placed", Map.of(0, List.of(4, 2, 1), 1, List.of(3, 1, 2))),
-                            new NewTopic("placed-twice", Map.of(0, List.of(2, 4)))))
+            get(admin.createTopics(List.of(new NewTopic("placed", Map.of(0, List.of(4, 2, 1), 1, List.of(3, 1, 2)))))
                     .all());
             get(admin.createPartitions(Map.of("placed", NewPartitions.increaseTo(3, List.of(List.of(2, 3, 4)))))
                     .all());
@@ -217,7 +222,10 @@ class KafkaClientsTest {
                             .extracting(partition ->
                                     partition.replicas().stream().map(Node::id).toList())
                             .containsExactly(List.of(4, 2, 1), List.of(3, 1, 2), List.of(2, 3, 4)));
-            assertThat(replicas(admin, "placed-twice")).startsWith(2, 4).hasSize(3);
+            assertThatThrownBy(() ->
+                            get(admin.createTopics(List.of(new NewTopic("placed-twice", Map.of(0, List.of(2, 4)))))
+                                    .all()))
+                    .hasCauseInstanceOf(InvalidReplicationFactorException.class);
         }
     }
 
@@ -344,6 +352,65 @@ class KafkaClientsTest {
                             .all()))
                     .hasCauseInstanceOf(NoReassignmentInProgressException.class);
         }
+    }
+
+    @Test
+    void aReassignmentChangesTheReplicationFactorUnderLoadUnlessItIsCancelled() throws Exception {
+        var partition = new TopicPartition("resized", 0);
+        var id = TestClient.partition(nodes.create("resized", 1, 1, Map.of()), 0);
+        nodes.awaitStable();
+        try (Admin admin = kafka.admin(1);
+                var writer = new SteadyWriter(nodes, id)) {
+            int first = replicas(admin, "resized").get(0);
+            List<Integer> three = List.of(first % NODES + 1, first, (first + 1) % NODES + 1);
+            for (List<Integer> target : List.of(three, three.subList(2, 3), three)) {
+                List<Integer> before = replicas(admin, "resized");
+                var change = Map.of(partition, Optional.of(new NewPartitionReassignment(target)));
+                assertThatThrownBy(() -> get(admin.alterPartitionReassignments(
+                                        change,
+                                        new AlterPartitionReassignmentsOptions().allowReplicationFactorChange(false))
+                                .all()))
+                        .hasCauseInstanceOf(InvalidReplicationFactorException.class);
+
+                pauseMoves(true);
+                get(admin.alterPartitionReassignments(change).all());
+                eventually()
+                        .untilAsserted(() -> assertThat(
+                                        get(admin.listPartitionReassignments().reassignments()))
+                                .hasEntrySatisfying(partition, listed -> {
+                                    assertThat(listed.replicas()).containsExactlyInAnyOrderElementsOf(three);
+                                    assertThat(listed.addingReplicas().size()
+                                                    - listed.removingReplicas().size())
+                                            .isEqualTo(target.size() - before.size());
+                                }));
+                get(admin.alterPartitionReassignments(Map.of(partition, Optional.empty()))
+                        .all());
+                pauseMoves(false);
+                nodes.awaitStable();
+                assertThat(replicas(admin, "resized")).isEqualTo(before);
+
+                get(admin.alterPartitionReassignments(change).all());
+                eventually()
+                        .untilAsserted(
+                                () -> assertThat(replicas(admin, "resized")).isEqualTo(target));
+                nodes.awaitStable();
+                writer.awaitMore(10);
+            }
+            List<String> written = writer.stop();
+            assertThat(nodes.endOffset(id)).isEqualTo(written.size());
+            assertThat(written).startsWith(nodes.readAll(id).toArray(String[]::new));
+        } finally {
+            pauseMoves(false);
+        }
+    }
+
+    private void pauseMoves(boolean paused) {
+        assertThat(nodes.anyClient()
+                        .cluster()
+                        .pauseMoves(
+                                PauseMovesRequest.newBuilder().setPaused(paused).build())
+                        .hasError())
+                .isFalse();
     }
 
     @Test

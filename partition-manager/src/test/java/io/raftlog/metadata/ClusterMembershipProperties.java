@@ -93,6 +93,10 @@ class ClusterMembershipProperties {
         Command move(PartitionId id) {
             List<Integer> target = new ArrayList<>(image().nodes().keySet());
             Collections.shuffle(target, random);
+            if (random.nextBoolean()) {
+                return Commands.moveReplicas(List.of(
+                        Commands.resize(id, target.subList(0, 1 + random.nextInt(target.size())))));
+            }
             int size = metadata.replicas().getOrDefault(id, List.of()).size();
             return Commands.moveReplicas(List.of(Commands.move(id, target.subList(0, Math.min(size, target.size())))));
         }
@@ -142,8 +146,11 @@ class ClusterMembershipProperties {
             world.step();
             for (RegisteredTopic topic : world.image().topics().values()) {
                 for (PartitionAssignment partition : topic.partitions()) {
+                    assertThat(partition.replicationFactor())
+                            .isIn(1, 3, 5)
+                            .isGreaterThanOrEqualTo(topic.replicationFactor());
                     assertThat(partition.replicas())
-                            .hasSize(topic.replicationFactor())
+                            .hasSize(partition.replicationFactor())
                             .doesNotHaveDuplicates();
                     assertThat(world.image().nodes().keySet()).containsAll(partition.replicas());
                 }
@@ -152,7 +159,7 @@ class ClusterMembershipProperties {
     }
 
     @Property(tries = 1_000)
-    void replicasChangeOneAtATimeAndOnlyAfterTheyWereCopied(@ForAll long seed) {
+    void replicasChangeOneStepAtATimeAndOnlyAfterTheyWereCopied(@ForAll long seed) {
         World world = new World(seed);
 
         for (int i = 0; i < STEPS; i++) {
@@ -165,9 +172,9 @@ class ClusterMembershipProperties {
                 before.getOrDefault(partition, now).forEach(added::remove);
                 if (!added.isEmpty()) {
                     Reassignment step = Objects.requireNonNull(inProgress.get(partition));
-                    assertThat(added).containsExactly(step.incoming());
+                    assertThat(added).containsExactlyInAnyOrderElementsOf(step.incoming());
                     assertThat(step.phase()).isIn(Reassignment.Phase.ADDING, Reassignment.Phase.REVERTING);
-                    assertThat(now).doesNotContain(step.outgoing());
+                    assertThat(now).noneMatch(step.outgoing()::contains);
                 }
             });
         }
@@ -202,7 +209,8 @@ class ClusterMembershipProperties {
             world.step();
             assertThat(world.image().membership().reassignments().values().stream()
                             .filter(step -> step.phase() == Reassignment.Phase.ADDING)
-                            .collect(Collectors.groupingBy(Reassignment::incoming, Collectors.counting()))
+                            .flatMap(step -> step.incoming().stream())
+                            .collect(Collectors.groupingBy(nodeId -> nodeId, Collectors.counting()))
                             .values())
                     .allMatch(copies -> copies <= 2);
         }
@@ -350,7 +358,7 @@ class ClusterMembershipProperties {
             world.metadata.accept(Commands.metadataReplicaRemoved(nodeId));
             world.metadata.plan();
             world.image().membership().reassignments().values().stream()
-                    .filter(step -> step.phase() != Reassignment.Phase.WIPING || step.incoming() != nodeId)
+                    .filter(step -> step.phase() != Reassignment.Phase.WIPING || !step.adds(nodeId))
                     .forEach(step -> world.metadata.accept(Commands.stepDone(step)));
         }
 

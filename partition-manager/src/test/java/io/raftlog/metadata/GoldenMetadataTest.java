@@ -170,6 +170,7 @@ class GoldenMetadataTest {
                                 TransactionChanges.forget(List.of(16L), 1_003),
                                 TransactionChanges.end("tx", 17, (short) 32_766, false, 18, 1_004))));
         commands.put("move-replicas", Commands.moveReplicas(List.of(Commands.move(PARTITION, List.of(1, 2, 4)))));
+        commands.put("resize", Commands.moveReplicas(List.of(Commands.resize(PARTITION, List.of(1)))));
         var planned = new PlannedMove(PARTITION, List.of(1, 2, 3), List.of(1, 2, 4), Reassignment.Reason.DRAIN);
         commands.put("plan-moves", Commands.planMoves(List.of(planned)).get(0));
         var queued = new Reassignment(PARTITION, List.of(1, 2, 4), 4, 3, Reassignment.Phase.QUEUED);
@@ -200,8 +201,8 @@ class GoldenMetadataTest {
                         .addSteps(MetadataCodec.toProto(new Reassignment(
                                 PARTITION,
                                 List.of(1),
-                                0,
-                                0,
+                                List.of(),
+                                List.of(),
                                 Reassignment.Phase.RECOVERING,
                                 5,
                                 List.of(3),

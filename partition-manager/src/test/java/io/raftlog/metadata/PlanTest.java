@@ -66,7 +66,9 @@ class PlanTest {
         cluster.plan(silent(7));
         cluster.plan(silent(7));
 
-        assertThat(cluster.copying()).hasSizeGreaterThan(40).allMatch(step -> step.outgoing() == 7);
+        assertThat(cluster.copying())
+                .hasSizeGreaterThan(40)
+                .allMatch(step -> step.outgoing().equals(List.of(7)));
     }
 
     @ParameterizedTest
@@ -125,7 +127,7 @@ class PlanTest {
         PartitionId id = cluster.add(5).create(List.of(List.of(1, 2, 3))).partitionId(0);
         cluster.apply(Commands.drainNode(3));
         cluster.plan(PlanInputs.NONE);
-        assertThat(reassignment(id).incoming()).isEqualTo(4);
+        assertThat(reassignment(id).incoming()).containsExactly(4);
 
         cluster.finish(silent(4));
 

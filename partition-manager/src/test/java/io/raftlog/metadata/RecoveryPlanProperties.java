@@ -198,8 +198,8 @@ class RecoveryPlanProperties {
                     return;
                 }
                 for (Reassignment step : membership.reassignments().values()) {
-                    assertThat(membership.hasLeft(step.partition(), step.incoming())
-                                    && step.outgoing() == Reassignment.NO_NODE)
+                    assertThat(step.incoming().stream().anyMatch(nodeId -> membership.hasLeft(step.partition(), nodeId))
+                                    && step.outgoing().isEmpty())
                             .as("a new replica on the files of an obsolete one")
                             .isFalse();
                     metadata.accept(Commands.stepDone(step));

@@ -12,11 +12,17 @@ import io.raftlog.client.admin.NodeChange;
 import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.PlacementDescription.Member;
+import io.raftlog.client.admin.Topic;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.TestPorts;
+import io.raftlog.tools.admin.cluster.HealthView;
 import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.verify.nodelog.LogRecord;
+import io.raftlog.verify.nodelog.NodeLogFiles;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
@@ -28,8 +34,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Grows a cluster from three node processes to twelve, and shrinks it to the last three, while both protocols write. */
-@LongRunning("twelve nodes")
+/** Grows and shrinks clusters of node processes while both protocols write. */
+@LongRunning("up to twelve nodes")
 class GrowingClusterTest {
     private static final int NODES = 12;
     private static final int RACKS = 3;
@@ -96,6 +102,66 @@ class GrowingClusterTest {
                     .hasSize(NODES - RACKS)
                     .allMatch(error -> error.contains("was removed from the cluster"));
         }
+    }
+
+    @Test
+    void aSingleNodeBecomesASafeClusterThoughNodesCrashInEachChangeOfTheReplicationFactor() throws Exception {
+        LocalCluster cluster = LocalCluster.create(
+                folder,
+                LocalCluster.Layout.DEFAULT
+                        .withNodes(1)
+                        .withFirstPort(TestPorts.nextCluster())
+                        .withConfig(Map.of("auto.balance", "false")));
+        cluster.start();
+        try (var load = new SteadyLoad(cluster);
+                RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
+            Placement placement = client.admin().placement();
+            client.admin()
+                    .createTopic(NewTopic.of(SteadyLoad.TOPIC).withPartitions(4))
+                    .get();
+            while (cluster.nodes().size() < 5) {
+                cluster.add(TIMEOUT, ready -> {});
+            }
+            List<Writer> writers = load.start("steady", cluster.clientConfig(), Map.of());
+
+            int victim = 0;
+            for (int factor : List.of(3, 5, 1, 5, 3)) {
+                long changes = membershipChanges(cluster);
+                eventually(() -> placement
+                        .setReplicationFactor(SteadyLoad.TOPIC, factor, ChangeMode.APPLY)
+                        .get());
+                await().atMost(TIMEOUT).until(() -> membershipChanges(cluster) > changes);
+                cluster.kill(++victim);
+                cluster.startNode(victim, TIMEOUT, ready -> {});
+                eventually(() -> {
+                    List<Topic> topics = client.admin().listTopics().get();
+                    assertThat(topics.get(0).partitions())
+                            .allMatch(partition -> partition.replicas().size() == factor);
+                    assertThat(HealthView.of(client.admin().describeCluster().get(), topics)
+                                    .reasons())
+                            .isEmpty();
+                });
+                writers.forEach(Writer::awaitProgress);
+            }
+
+            cluster.kill(1);
+            writers.forEach(Writer::awaitProgress);
+            writers.forEach(Writer::stop);
+            eventually(() -> placement.setMaintenance(1, TIMEOUT).get());
+            load.assertAllWritesAreStoredOnceInOrder(client);
+            assertThat(load.loggedErrors()).isEmpty();
+        }
+    }
+
+    /** How many changes of the topic's voters the leaders have begun. */
+    private static long membershipChanges(LocalCluster cluster) throws IOException {
+        List<LogRecord> log = new ArrayList<>();
+        for (LocalCluster.NodeReport node : cluster.nodes()) {
+            NodeLogFiles.read(node.logFile().resolveSibling(""), log::add);
+        }
+        return log.stream()
+                .filter(line -> line.message().contains("] the voters of " + SteadyLoad.TOPIC))
+                .count();
     }
 
     private static void assertEqualShares(PlacementDescription placement, int nodes) {

@@ -15,6 +15,7 @@ import io.raftlog.metadata.TopicRules;
 import io.raftlog.metadata.plan.PlanInputs;
 import io.raftlog.metadata.plan.RebalancePlan;
 import io.raftlog.metadata.plan.RepairPlan;
+import io.raftlog.metadata.plan.ResizePlan;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
@@ -71,7 +72,7 @@ public final class MembershipHandler {
     }
 
     public CompletableFuture<MoveReplicasResponse> move(MoveReplicasRequest request) {
-        return inputsIf(request.getEvenOut())
+        return inputsIf(request.getEvenOut() || request.hasTopic())
                 .thenCompose(known -> change(image -> commands(request, image, known), request.getDryRun()))
                 .thenApply(moves ->
                         MoveReplicasResponse.newBuilder().addAllMoves(moves).build());
@@ -87,9 +88,42 @@ public final class MembershipHandler {
             return Commands.planMoves(
                     RebalancePlan.moves(image, inputs.withoutSilence(), Reassignment.Reason.REQUESTED));
         }
+        if (request.hasTopic()) {
+            return resize(
+                    metadata.requireTopic(request.getTopic(), image), request.getReplicationFactor(), image, inputs);
+        }
         return List.of(Commands.moveReplicas(request.getMovesList().stream()
                 .map(move -> Commands.move(partition(move.getTopic(), move.getPartition(), image), move.getToList()))
                 .toList()));
+    }
+
+    private static List<Command> resize(
+            RegisteredTopic topic, int replicationFactor, MetadataImage image, PlanInputs inputs) {
+        RequestException.throwIfPresent(TopicRules.checkReplicationFactor(
+                replicationFactor, image.nodes().size()));
+        List<Command> commands = Commands.resizeAll(ResizePlan.moves(image, inputs, topic, replicationFactor)
+                .orElseThrow(() -> new RequestException(
+                        ErrorCode.INVALID_PLACEMENT,
+                        "too few nodes can take " + replicationFactor + " replicas of \"" + topic.name()
+                                + "\": the others are full, silent, drained or in maintenance",
+                        "add or start a node, or free disk space; see the nodes: raftlog node list")));
+        // A refusal of a later piece must come before the first one is applied.
+        MetadataAccess.dryRun(image, commands);
+        return commands;
+    }
+
+    /**
+     * Moves one partition, as Kafka's AlterPartitionReassignments does (KIP-455).
+     *
+     * @param mayResize whether the replication factor may change (KIP-860)
+     */
+    public CompletableFuture<?> reassign(
+            String topic, int partition, List<Integer> target, boolean mayResize, RequestMetadata request) {
+        return request.freshImage().thenCompose(image -> {
+            PartitionId id = partition(topic, partition, image);
+            return metadata.change(Commands.moveReplicas(
+                    List.of(mayResize ? Commands.resize(id, target) : Commands.move(id, target))));
+        });
     }
 
     public CompletableFuture<CancelMoveResponse> cancel(CancelMoveRequest request) {
@@ -251,8 +285,8 @@ public final class MembershipHandler {
             image.topic(step.partition().topicId())
                     .ifPresent(topic -> moves.add(describe(
                                     topic, step.partition().partition(), step.target())
-                            .setIncoming(step.incoming())
-                            .setOutgoing(step.outgoing())
+                            .setIncoming(first(step.incoming()))
+                            .setOutgoing(first(step.outgoing()))
                             .setPhase(phase(step))
                             .setReason(ReplicaMove.Reason.valueOf(step.reason().name()))
                             .build()));
@@ -261,10 +295,14 @@ public final class MembershipHandler {
         return moves;
     }
 
+    private static int first(List<Integer> nodeIds) {
+        return nodeIds.isEmpty() ? Reassignment.NO_NODE : nodeIds.get(0);
+    }
+
     private static ReplicaMove.Phase phase(Reassignment step) {
         return switch (step.phase()) {
             case QUEUED -> ReplicaMove.Phase.QUEUED;
-            case ADDING -> ReplicaMove.Phase.COPYING;
+            case ADDING -> step.incoming().isEmpty() ? ReplicaMove.Phase.REMOVING : ReplicaMove.Phase.COPYING;
             case REVERTING -> ReplicaMove.Phase.REVERTING;
             case REMOVING -> ReplicaMove.Phase.REMOVING;
             case WIPING -> ReplicaMove.Phase.WIPING;

@@ -4,7 +4,6 @@ import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.NodeState;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.protocol.ByteStrings;
@@ -30,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates topics and partitions with Kafka's semantics, on top of {@link TopicHandler}. Names must not collide, an even
- * replication factor is rounded to an odd one, and missing topics can be created automatically. Futures wait for the
+ * Creates topics and partitions with Kafka's semantics, on top of {@link TopicHandler}. Names must not collide,
+ * and missing topics can be created automatically. Futures wait for the
  * {@linkplain LeaderHandler#awaitPreferredLeaders leaders} of the new partitions, and fail with {@code TIMED_OUT} if a
  * partition has none in time. The partitions exist nevertheless.
  *
@@ -146,12 +145,7 @@ public final class TopicCreation {
             CreateTopicRequest.Builder request,
             List<List<Integer>> assignments,
             Supplier<Optional<Duration>> leaderWait) {
-        MetadataImage image = metadata.image();
-        requireProposable(assignments, image);
-        int activeNodes = (int) image.nodes().keySet().stream()
-                .filter(node -> image.membership().state(node) == NodeState.ACTIVE)
-                .count();
-        request.setReplicationFactor(TopicRules.oddReplicationFactor(request.getReplicationFactor(), activeNodes));
+        requireProposable(assignments, metadata.image());
         return topics.create(caller, request.build(), assignments)
                 .thenApply(CreateTopicResponse::getTopic)
                 .thenCompose(topic -> requireLeaders(

@@ -121,7 +121,9 @@ final class StatusGauges {
                             .filter(follower -> follower.getInSync() && !suspects.contains(follower.getNodeId()))
                             .count();
                     return 1 + inSync
-                            < factors.getOrDefault(replica.getPartition().getTopicId(), 0);
+                            < Math.max(
+                                    1 + replica.getFollowersCount(),
+                                    factors.getOrDefault(replica.getPartition().getTopicId(), 0));
                 })
                 .count();
     }

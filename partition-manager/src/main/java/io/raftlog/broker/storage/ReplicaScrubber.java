@@ -147,7 +147,12 @@ final class ReplicaScrubber {
                 .filter(topic ->
                         topic.partitions().get(id.partition()).replicas().size() > 1)
                 .isPresent();
-        if (!justReported && replicated && image.membership().reassignment(id).isEmpty()) {
+        if (!justReported
+                && replicated
+                && image.membership()
+                        .reassignment(id)
+                        .filter(step -> !step.shrinksTo(nodeId))
+                        .isEmpty()) {
             reportedAt.put(replica, now);
             reports.accept(Commands.rebuildReplica(id, nodeId));
         }

@@ -60,9 +60,7 @@ public final class CopySchedule {
         queued.sort(BY_PRIORITY);
         List<Reassignment> started = new ArrayList<>();
         for (Copy copy : queued) {
-            if (receiving.getOrDefault(copy.step().incoming(), 0L) < MAX_RECEIVING_BYTES
-                    && sending.getOrDefault(copy.source(), 0L) < MAX_SENDING_BYTES
-                    && fits(copy.step())) {
+            if (copy.step().incoming().stream().allMatch(receiver -> fits(copy, receiver))) {
                 count(copy);
                 started.add(copy.step());
             }
@@ -74,32 +72,44 @@ public final class CopySchedule {
         // An operator who removes a down node meanwhile has asked for the move.
         boolean automatic = step.reason() == Reassignment.Reason.BALANCE
                 || (step.reason() == Reassignment.Reason.NODE_DOWN
-                        && image.membership().state(step.outgoing()) == NodeState.DOWN);
+                        && step.outgoing().stream()
+                                .anyMatch(nodeId -> image.membership().state(nodeId) == NodeState.DOWN));
         return image.membership().isPaused(step) || (inputs.networkFault() && automatic);
     }
 
     private boolean mayStart(Reassignment step) {
+        if (step.isResize()
+                && step.incoming().stream()
+                        .anyMatch(nodeId -> image.membership().hasLeft(step.partition(), nodeId))) {
+            return false; // The node first deletes the replica that it had before.
+        }
+
         // While a move is queued, a repair can still choose another receiver.
         return (!step.yieldsToRepair() || inputs.mayReceive(step)) && !inputs.lacksMajority(voters(step));
     }
 
-    private boolean fits(Reassignment step) {
-        long needed = reserved.getOrDefault(step.incoming(), 0L) + inputs.sizeOf(step.partition());
-        return !step.yieldsToRepair() || needed < inputs.roomOn(step.incoming());
+    private boolean fits(Copy copy, int receiver) {
+        long needed =
+                reserved.getOrDefault(receiver, 0L) + inputs.sizeOf(copy.step().partition());
+        return receiving.getOrDefault(receiver, 0L) < MAX_RECEIVING_BYTES
+                && sending.getOrDefault(copy.source(), 0L) < MAX_SENDING_BYTES
+                && (!(copy.step().yieldsToRepair() || copy.step().isResize()) || needed < inputs.roomOn(receiver));
     }
 
     private void count(Copy copy) {
-        reserved.merge(copy.step().incoming(), inputs.sizeOf(copy.step().partition()), Long::sum);
-        receiving.merge(copy.step().incoming(), copy.bytes(), Long::sum);
-        if (!inputs.silent().contains(copy.step().incoming())) {
+        for (int receiver : copy.step().incoming()) {
+            reserved.merge(receiver, inputs.sizeOf(copy.step().partition()), Long::sum);
+            receiving.merge(receiver, copy.bytes(), Long::sum);
+        }
+        // The leader copies to one receiver at a time.
+        if (!inputs.responding(copy.step().incoming()).isEmpty()) {
             sending.merge(copy.source(), copy.bytes(), Long::sum);
         }
     }
 
     private Copy copy(Reassignment step) {
         List<Integer> live = inputs.responding(voters(step));
-        int replicationFactor =
-                image.topic(step.partition().topicId()).orElseThrow().replicationFactor();
+        int replicationFactor = image.replicationFactor(step.partition());
         long size = inputs.sizes().getOrDefault(step.partition(), MAX_COPY_BYTES);
         return new Copy(
                 step,
@@ -111,18 +121,19 @@ public final class CopySchedule {
     /** The leader sends the copy. If its own replica moves, it hands the partition to another replica first. */
     private int source(Reassignment step, List<Integer> live) {
         int leader = inputs.leaders().applyAsInt(step.partition());
-        return leader != step.outgoing() && live.contains(leader)
+        return !step.outgoing().contains(leader) && live.contains(leader)
                 ? leader
                 : live.stream()
-                        .filter(nodeId -> nodeId != step.outgoing())
+                        .filter(nodeId -> !step.outgoing().contains(nodeId))
                         .findFirst()
-                        .orElse(step.outgoing());
+                        .or(() -> step.outgoing().stream().findFirst())
+                        .orElse(Reassignment.NO_NODE);
     }
 
     /** The voters before the copy. A replica that is being rebuilt has left its group. */
     private List<Integer> voters(Reassignment step) {
         return image.replicas(step.partition()).stream()
-                .filter(nodeId -> nodeId != step.incoming())
+                .filter(nodeId -> !step.adds(nodeId))
                 .toList();
     }
 }

@@ -102,7 +102,7 @@ final class Layout {
         final List<Integer> current;
 
         /** The nodes that have not yet deleted an obsolete replica, whose log may conflict with a recovered one. */
-        private final Set<Integer> departed;
+        private Set<Integer> departed;
 
         final long bytes;
         /** The planned replicas, the preferred leader first. */
@@ -113,6 +113,11 @@ final class Layout {
             this.id = id;
             this.current = current;
             this.bytes = bytes;
+        }
+
+        /** Lets nodes with an obsolete replica receive a new one. The copy then waits until they have deleted it. */
+        void ignoreDeparted() {
+            departed = Set.of();
         }
 
         UUID topicId() {

@@ -54,9 +54,10 @@ public record PlanInputs(
         return sizes.getOrDefault(partition, 0L);
     }
 
-    /** Whether the receiver of a move responds, and has room for its replica. */
+    /** Whether each receiver of a move responds, and has room for its replica. */
     public boolean mayReceive(Reassignment step) {
-        return mayReceive(step.incoming()) && roomOn(step.incoming()) > sizeOf(step.partition());
+        return step.incoming().stream()
+                .allMatch(nodeId -> mayReceive(nodeId) && roomOn(nodeId) > sizeOf(step.partition()));
     }
 
     List<Integer> responding(List<Integer> nodeIds) {

@@ -75,7 +75,8 @@ public record RepairPlan(List<PlannedMove> moves, List<PartitionId> stranded) {
         for (RegisteredTopic topic : image.topics().values()) {
             for (int number = 0; number < topic.partitions().size(); number++) {
                 List<Integer> replicas = topic.partitions().get(number).replicas();
-                if (replicas.size() == topic.replicationFactor() && Collections.disjoint(leaving, replicas)) {
+                if (replicas.size() == topic.partitions().get(number).replicationFactor()
+                        && Collections.disjoint(leaving, replicas)) {
                     continue;
                 }
                 PartitionId id = topic.partitionId(number);
@@ -103,8 +104,7 @@ public record RepairPlan(List<PlannedMove> moves, List<PartitionId> stranded) {
     }
 
     private static Optional<PlannedMove> replenish(Partition partition, Layout layout, MetadataImage image) {
-        if (partition.current.size()
-                >= image.topic(partition.topicId()).orElseThrow().replicationFactor()) {
+        if (partition.current.size() >= image.replicationFactor(partition.id)) {
             return Optional.empty();
         }
         return layout.receiver(partition, null, node -> true).map(incoming -> {

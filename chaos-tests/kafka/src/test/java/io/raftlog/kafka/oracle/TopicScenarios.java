@@ -62,7 +62,8 @@ final class TopicScenarios {
             }
         } else {
             topic.setNumPartitions(s.mostly(s.between(1, 2), -1, -1, 0, -2, 10_001))
-                    .setReplicationFactor(s.mostly(1, -1, 0, -2, 3, 4, 32_767).shortValue());
+                    .setReplicationFactor(
+                            s.mostly(1, -1, 0, -2, 2, 3, 4, 32_767).shortValue());
         }
         for (int i = s.anyOf(0, 0, 1, 2); i > 0; i--) {
             String key = ConfigScenarios.key(s);

@@ -199,8 +199,8 @@
     - {api: Metadata, request: 'allowAutoTopicCreation=true|^Metadata v[0-3] ', field: 'topics\[[^]]*].errorCode', kafka: UNKNOWN_TOPIC_OR_PARTITION, raftlog: NONE, diverges: true}
 
 - subject: replication factor
-  kafka: is at most the number of brokers, and a reassignment can change it
-  raftlog: is 1, 3 or 5, and cannot be changed. 2 becomes 3, or 1 with fewer than three nodes; 4 becomes 5 if there are five. Manual assignments are adjusted in the same way
+  kafka: is at most the number of brokers
+  raftlog: is 1, 3 or 5. Any other gets `INVALID_REPLICATION_FACTOR`, also in a manual assignment or a reassignment
   reason: an even number of replicas tolerates no more failures than one replica fewer, and two replicas tolerate none
 
 - subject: partitions on one node

@@ -28,6 +28,16 @@ public interface Placement {
      */
     CompletableFuture<List<ReplicaMove>> evenOut(ChangeMode mode);
 
+    /**
+     * Changes a topic's replication factor to 1, 3 or 5. The cluster chooses the nodes, by their racks and loads. Completes
+     * with the moves that were started, which are none if the topic has this factor or is on its way to it. Each partition
+     * has the new factor once its move is complete, and keeps the old one if its move is cancelled.
+     *
+     * <p>Refused if too few nodes can take a replica, if a partition has another move in progress, or if the new majority
+     * is less than the topic's {@code min.insync.replicas}.
+     */
+    CompletableFuture<List<ReplicaMove>> setReplicationFactor(String topic, int replicationFactor, ChangeMode mode);
+
     /** Cancels the move of a partition. A move that has reached its last step completes anyway. */
     CompletableFuture<Void> cancelMove(TopicPartition partition);
 

@@ -11,7 +11,7 @@ import java.util.OptionalInt;
  *
  * @param from the nodes that hold the partition now
  * @param to the nodes that will hold it at the end, the preferred leader first
- * @param incoming the node that gets the next copy; empty if only the preferred leader changes
+ * @param incoming the node that gets the next copy; empty if nothing is copied
  * @param outgoing the node that is replaced; equal to {@code incoming} if a replica is rebuilt on the same node
  */
 public record ReplicaMove(
@@ -46,7 +46,7 @@ public record ReplicaMove(
         COPYING,
         /** The move was cancelled; the incoming node is being removed again. */
         REVERTING,
-        /** The replica is being removed from its Raft group before it is rebuilt. */
+        /** Replicas leave their Raft group: one that is to be rebuilt, or those beyond a lowered replication factor. */
         REMOVING,
         /** The replica's files are being deleted before it is rebuilt. */
         WIPING,

@@ -15,6 +15,7 @@ import java.util.UUID;
  * <p>Immutable.
  *
  * @param id the topic's id; a topic that is deleted and created again gets a new id
+ * @param replicationFactor the lowest one of its partitions, which differ while it is being changed
  * @param configs the values set for this topic, by name
  * @param effectiveConfigs the values in effect, including defaults, by name
  * @param createdAt the creation time, by the clock of the node that handled the request; empty if it is unknown

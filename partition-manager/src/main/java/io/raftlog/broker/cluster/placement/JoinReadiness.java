@@ -38,10 +38,11 @@ final class JoinReadiness {
                     ready = false;
                 } else if (seen.add(newcomer)) {
                     ready = false;
-                } else {
-                    seen.remove(newcomer);
                 }
             }
+        }
+        if (ready) {
+            wanted.forEach(member -> seen.remove(new JoiningReplica(group, member)));
         }
         return ready;
     }

@@ -61,7 +61,7 @@ public final class QuarantinedReplicas {
         Map<PartitionId, String> reasons = reasons();
         var partitions = new HashSet<>(reasons.keySet());
         image.membership().reassignments().values().stream()
-                .filter(step -> step.isRebuild() && step.incoming() == nodeId)
+                .filter(step -> step.isRebuild() && step.adds(nodeId))
                 .forEach(step -> partitions.add(step.partition()));
         return partitions.stream()
                 .map(partition -> notice(partition, Optional.ofNullable(reasons.get(partition)), image))

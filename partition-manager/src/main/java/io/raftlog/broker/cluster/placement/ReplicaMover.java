@@ -109,15 +109,16 @@ public final class ReplicaMover {
                 log(
                         group,
                         "steps down as leader of " + image.nameOf(step.partition())
-                                + ": otherwise it would wait for node " + step.incoming() + " to catch up");
+                                + ": otherwise it would wait for nodes " + step.incoming() + " to catch up");
                 groups.resign(group);
             }
             return;
         }
+
         if (members.voters().equals(Set.copyOf(wanted))) {
             reports.accept(Commands.stepDone(step));
         } else if (wanted.contains(nodeId)) {
-            if (hasLiveQuorum(wanted, step, status)) {
+            if (hasLiveQuorum(nextVoters(wanted, members.voters()), step, status)) {
                 change(group, wanted, members.voters(), step, image);
             }
         } else {
@@ -153,13 +154,25 @@ public final class ReplicaMover {
         }
     }
 
-    private void change(UUID group, List<Integer> voters, Set<Integer> now, Reassignment step, MetadataImage image) {
-        Optional<List<RaftMember>> members = members(voters, image);
+    /**
+     * Returns the wanted voters with at most one new node. A new node does not vote until it has the configuration that names
+     * it. If such nodes were a majority, a crash of the leader could leave a group that never elects another (RATIS-1912).
+     */
+    private static List<Integer> nextVoters(List<Integer> wanted, Set<Integer> now) {
+        List<Integer> later =
+                wanted.stream().filter(id -> !now.contains(id)).skip(1).toList();
+        return wanted.stream().filter(id -> !later.contains(id)).toList();
+    }
+
+    /** Waits for all wanted nodes, so that a group does not stay at two voters because the third node is away. */
+    private void change(UUID group, List<Integer> wanted, Set<Integer> now, Reassignment step, MetadataImage image) {
+        Optional<List<RaftMember>> members = members(wanted, image);
         if (members.isEmpty() || !joinReadiness.areReady(group, members.get(), now)) {
             return;
         }
+        List<Integer> voters = nextVoters(wanted, now);
         log(group, "makes " + voters + " the voters of " + image.nameOf(step.partition()));
-        groups.setMembers(group, members.get()).whenComplete((done, failure) -> {
+        groups.setMembers(group, members(voters, image).orElseThrow()).whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.info(
                         "cannot make the voters of {} {} yet: {}",
@@ -187,12 +200,12 @@ public final class ReplicaMover {
                                         .count()
                                 + 1
                         < voters.size()
-                : step.phase() == Reassignment.Phase.ADDING && voters.contains(step.incoming());
+                : step.phase() == Reassignment.Phase.ADDING && voters.stream().anyMatch(step::adds);
         return 2 * (alive + 1 + (incomingCounts ? 1 : 0)) > voters.size();
     }
 
     private static List<Integer> without(List<Integer> assigned, Reassignment step) {
-        return assigned.stream().filter(id -> id != step.outgoing()).toList();
+        return assigned.stream().filter(id -> !step.outgoing().contains(id)).toList();
     }
 
     private static Optional<List<RaftMember>> members(List<Integer> nodeIds, MetadataImage image) {

@@ -273,15 +273,20 @@ public final class ReplicaReconciler {
     /** The number of partitions that are {@linkplain #isAssigned assigned} to this node. */
     private int assignedCount(MetadataImage image) {
         long arriving = image.membership().reassignments().values().stream()
-                .filter(step -> step.incoming() == nodeId
-                        && !image.replicas(step.partition()).contains(nodeId))
+                .filter(step ->
+                        step.adds(nodeId) && !image.replicas(step.partition()).contains(nodeId))
                 .count();
         return image.replicasOn(nodeId) + (int) arriving;
     }
 
-    /** Returns the partition's reassignment if it adds a replica on this node. */
+    /** Returns the partition's reassignment if it adds a replica on this node. An obsolete one is deleted first. */
     private Optional<Reassignment> incoming(PartitionId id, MetadataImage image) {
-        return image.membership().reassignment(id).filter(step -> step.incoming() == nodeId);
+        return image.membership()
+                .reassignment(id)
+                .filter(step -> step.adds(nodeId))
+                .filter(step -> !step.isResize()
+                        || step.phase() != Reassignment.Phase.QUEUED
+                        || !image.membership().hasLeft(id, nodeId));
     }
 
     private Set<PartitionId> partitionsOf(Set<UUID> groupIds) {
@@ -387,7 +392,7 @@ public final class ReplicaReconciler {
         boolean due = image.membership()
                 .reassignment(quarantined)
                 .filter(step -> !image.membership().isPaused(step))
-                .map(step -> step.incoming() == nodeId)
+                .map(step -> step.adds(nodeId) || step.shrinksTo(nodeId))
                 .orElseGet(() -> members(quarantined, image).size() > 1);
         if (due) {
             reports.accept(Commands.rebuildReplica(quarantined, nodeId));

@@ -4,15 +4,15 @@ import io.raftlog.broker.api.MembershipHandler;
 import io.raftlog.broker.api.RequestMetadata;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.Reassignment;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.ChangeNodeRequest;
-import io.raftlog.protocol.v1.MoveReplicasRequest;
-import io.raftlog.protocol.v1.ReplicaMove;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
@@ -117,7 +117,8 @@ final class ReassignmentRequests {
         List<Integer> now = topic.partitions().get(partition).replicas();
         return image.membership()
                 .reassignment(topic.partitionId(partition))
-                .filter(step -> !now.containsAll(step.target()))
+                .filter(step -> step.phase() != Reassignment.Phase.REVERTING
+                        && !Set.copyOf(now).equals(Set.copyOf(step.target())))
                 .map(step -> {
                     List<Integer> adding = without(step.target(), now);
                     List<Integer> all = new ArrayList<>(now);
@@ -147,7 +148,8 @@ final class ReassignmentRequests {
             for (ReassignablePartition partition : topic.partitions()) {
                 var result = new ReassignablePartitionResponse().setPartitionIndex(partition.partitionIndex());
                 partitions.partitions().add(result);
-                moves.add(() -> move(topic.name(), partition, result, metadata));
+                moves.add(
+                        () -> move(topic.name(), partition, request.allowReplicationFactorChange(), result, metadata));
             }
         }
         return ApiResults.forEach(moves, Supplier::get).thenApply(done -> response);
@@ -156,6 +158,7 @@ final class ReassignmentRequests {
     private CompletableFuture<ReassignablePartitionResponse> move(
             String topic,
             ReassignablePartition partition,
+            boolean mayResize,
             ReassignablePartitionResponse result,
             RequestMetadata metadata) {
         MembershipHandler membership = backend.handlers().membership();
@@ -169,12 +172,7 @@ final class ReassignmentRequests {
                                         ? result
                                         : result.setErrorCode(Errors.NO_REASSIGNMENT_IN_PROGRESS.code()))
                         : membership
-                                .move(MoveReplicasRequest.newBuilder()
-                                        .addMoves(ReplicaMove.newBuilder()
-                                                .setTopic(topic)
-                                                .setPartition(index)
-                                                .addAllTo(target))
-                                        .build())
+                                .reassign(topic, index, target, mayResize, metadata)
                                 .thenApply(response -> result),
                 error -> result.setErrorCode(error.error().code()).setErrorMessage(error.message()));
     }

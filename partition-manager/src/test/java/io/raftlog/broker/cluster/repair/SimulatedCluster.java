@@ -195,7 +195,7 @@ final class SimulatedCluster {
             boolean adding = step.phase() == Reassignment.Phase.ADDING;
             if (step.phase() != Reassignment.Phase.QUEUED
                     && 2 * replicas.stream().filter(this::isAlive).count() > replicas.size()
-                    && (!adding || isAlive(step.incoming()))) {
+                    && (!adding || step.incoming().stream().allMatch(this::isAlive))) {
                 accept(Commands.stepDone(step));
                 copies += adding ? 1 : 0;
             }

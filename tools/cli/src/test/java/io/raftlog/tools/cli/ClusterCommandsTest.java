@@ -95,6 +95,18 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void aReplicationFactorIsReachedOrRefused() {
+        create("single", 1);
+
+        assertThat(run.run(onCluster("topic", "alter", "single", "-r", "1", "--wait")))
+                .as(run.stderr())
+                .isZero();
+        assertThat(run.stdout()).contains("already has 1 replica");
+        assertThat(run.run(onCluster("topic", "alter", "single", "-r", "3"))).isNotZero();
+        assertThat(run.stderr()).contains("RL-1008", "start more nodes");
+    }
+
+    @Test
     void produceSendsAllRecordsDespiteABrokenPipe() {
         create("unread", 1);
         int records = 3000;

@@ -61,6 +61,16 @@ final class RoutedPlacement implements Placement {
                 .build());
     }
 
+    @Override
+    public CompletableFuture<List<ReplicaMove>> setReplicationFactor(
+            String topic, int replicationFactor, ChangeMode mode) {
+        return move(MoveReplicasRequest.newBuilder()
+                .setTopic(topic)
+                .setReplicationFactor(replicationFactor)
+                .setDryRun(mode == ChangeMode.DRY_RUN)
+                .build());
+    }
+
     private CompletableFuture<List<ReplicaMove>> move(MoveReplicasRequest request) {
         return forApplications(router.change(ClusterGrpc.getMoveReplicasMethod(), request)
                 .thenApply(response -> moves(response.getMovesList())));

@@ -77,7 +77,7 @@ public final class ReportedGroups {
                         Optional.of(name),
                         reports.claims(Optional.of(new PartitionId(topic.id(), partition.partition()))),
                         partition.replicas(),
-                        topic.replicationFactor(),
+                        Math.max(topic.replicationFactor(), partition.replicas().size()),
                         Optional.ofNullable(moving.get(name))));
             }
         }

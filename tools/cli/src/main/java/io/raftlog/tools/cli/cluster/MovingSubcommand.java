@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
 /** A command that moves replicas and can wait for the moves to complete. */
-abstract class MovingSubcommand extends ChangingSubcommand {
+public abstract class MovingSubcommand extends ChangingSubcommand {
     static final String PAUSED = "moves are paused; resume them:  raftlog cluster resume-moves";
 
     private static final long POLL_INTERVAL_MS = 200;
@@ -26,7 +26,7 @@ abstract class MovingSubcommand extends ChangingSubcommand {
     @Option(
             names = {"-w", "--wait"},
             description = "Wait until the moves are complete, or --wait-for has elapsed.")
-    boolean wait;
+    protected boolean wait;
 
     @Option(
             names = "--wait-for",
@@ -35,7 +35,7 @@ abstract class MovingSubcommand extends ChangingSubcommand {
     Duration waitTimeout = Duration.ofHours(1);
 
     /** Waits until all moves have completed, if {@code --wait} was given. */
-    final void awaitMoves(Placement placement, String what, ToLongFunction<PlacementDescription> remainingIn)
+    protected final void awaitMoves(Placement placement, String what, ToLongFunction<PlacementDescription> remainingIn)
             throws Exception {
         if (!wait) {
             return;
@@ -70,7 +70,8 @@ abstract class MovingSubcommand extends ChangingSubcommand {
      *
      * @param apply the command that starts the planned moves
      */
-    final void printMoves(List<ReplicaMove> moves, String started, String none, boolean planned, String apply) {
+    protected final void printMoves(
+            List<ReplicaMove> moves, String started, String none, boolean planned, String apply) {
         List<String> lines = new ArrayList<>();
         lines.add((planned ? "plan (nothing changed yet)" : started) + "   " + Units.plural(moves.size(), "partition"));
         lines.addAll(table(moves));

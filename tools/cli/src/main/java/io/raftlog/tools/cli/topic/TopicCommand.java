@@ -3,16 +3,21 @@ package io.raftlog.tools.cli.topic;
 import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.admin.Placement;
+import io.raftlog.client.admin.ReplicaMove;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicChange;
 import io.raftlog.client.admin.TopicDescription;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
+import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.admin.topic.FutureRecord;
 import io.raftlog.tools.admin.topic.TopicDescriptionView;
+import io.raftlog.tools.cli.cluster.MovingSubcommand;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.records.ConsumeCommand;
@@ -145,8 +150,10 @@ public final class TopicCommand {
         }
     }
 
-    @Command(name = "alter", description = "Change a topic's configuration, or give it more partitions.")
-    static final class Alter extends ChangingSubcommand {
+    @Command(
+            name = "alter",
+            description = "Change a topic's configuration or replication factor, or give it more partitions.")
+    static final class Alter extends MovingSubcommand {
         @Parameters(paramLabel = "TOPIC", description = "The topic name.")
         String topic;
 
@@ -174,6 +181,13 @@ public final class TopicCommand {
                 description = "Required with --partitions: records of one key lose their order across the change.")
         boolean acceptKeyOrderBreak;
 
+        @Option(
+                names = {"-r", "--replicas", "--replication-factor"},
+                paramLabel = "COUNT",
+                description = "The new replication factor: 1, 3 or 5. The topic stays available.")
+        @Nullable
+        Integer replicas;
+
         @Option(names = "--dry-run", description = "Only check whether it could be changed.")
         boolean dryRun;
 
@@ -186,14 +200,27 @@ public final class TopicCommand {
             if (!set.isEmpty() || !unset.isEmpty()) {
                 needed.add(AccessCheck.onTopic(Operation.ALTER_CONFIGS, topic));
             }
+            if (replicas != null) {
+                needed.add(AccessCheck.onCluster(Operation.ALTER));
+            }
             return needed;
         }
 
         @Override
         protected ExitCode run() throws Exception {
-            if (set.isEmpty() && unset.isEmpty() && partitions == null) {
+            boolean altersTopic = !set.isEmpty() || !unset.isEmpty() || partitions != null;
+            if (replicas != null) {
+                if (altersTopic) {
+                    throw CommandFailure.usage(
+                            "--replicas cannot be combined with other changes", "run one command for each");
+                }
+                resize(replicas);
+                return ExitCode.OK;
+            }
+            if (!altersTopic) {
                 throw CommandFailure.usage(
-                        "nothing to change", "name it:  raftlog topic alter " + topic + " -c KEY=VALUE, or -p COUNT");
+                        "nothing to change",
+                        "name it:  raftlog topic alter " + topic + " -c KEY=VALUE, -p COUNT or -r COUNT");
             }
             TopicChange change = change();
             Topic changed = await(admin().alterTopic(change, mode(dryRun)));
@@ -203,6 +230,41 @@ public final class TopicCommand {
                                     + TopicDescriptionView.heading(it)
                                     + (it.configs().isEmpty() ? "" : " · " + it.configs())));
             return ExitCode.OK;
+        }
+
+        private void resize(int factor) throws Exception {
+            Placement placement = admin().placement();
+            String count = Units.plural(factor, "replica");
+            String command = ShellCommand.of("topic alter", topic)
+                    .with("--replicas", factor)
+                    .toString();
+            List<ReplicaMove> moves = await(placement.setReplicationFactor(topic, factor, ChangeMode.DRY_RUN));
+            if (!dryRun) {
+                if (moves.stream().anyMatch(move -> move.from().size() > factor)) {
+                    confirm("This deletes all but " + count + " of each partition of " + topic + ".", topic);
+                }
+                moves = await(placement.setReplicationFactor(topic, factor, ChangeMode.APPLY));
+            }
+            printMoves(
+                    moves,
+                    "changing " + topic + " to " + count,
+                    topic + " already has " + count + ", or is changing to that",
+                    dryRun,
+                    command);
+            if (wait && !dryRun) {
+                awaitMoves(
+                        placement,
+                        "changing " + topic,
+                        it -> it.moves().stream()
+                                .filter(move -> move.partition().topic().equals(topic))
+                                .count());
+                if (!await(placement.setReplicationFactor(topic, factor, ChangeMode.DRY_RUN))
+                        .isEmpty()) {
+                    throw CommandFailure.failed(
+                            "a move of " + topic + " was cancelled, by an operator or because a replica was lost",
+                            "start it again:  " + command);
+                }
+            }
         }
 
         private TopicChange change() {
