@@ -28,6 +28,7 @@ import org.pcollections.TreePSet;
  * @param lostMetadata the nodes that must be removed from the metadata group because their replica is lost. Each maps
  *     to the id of the data directory in which the replica will be rebuilt
  * @param removed the nodes that were removed from the cluster, mapped to the id of their data directory
+ * @param reserved the ids of the nodes that are set up but have not registered, mapped to their Raft addresses
  * @param repair the nodes in maintenance, and whether moves are paused
  */
 public record ClusterMembership(
@@ -37,12 +38,14 @@ public record ClusterMembership(
         Map<PartitionId, SortedSet<Integer>> blank,
         SortedMap<Integer, UUID> lostMetadata,
         SortedMap<Integer, UUID> removed,
+        SortedMap<Integer, String> reserved,
         RepairState repair) {
     public static final ClusterMembership NONE = new ClusterMembership(
             Collections.emptySortedMap(),
             Map.of(),
             Map.of(),
             Map.of(),
+            Collections.emptySortedMap(),
             Collections.emptySortedMap(),
             Collections.emptySortedMap(),
             RepairState.NONE);
@@ -54,6 +57,7 @@ public record ClusterMembership(
         blank = persistent(blank);
         lostMetadata = persistent(lostMetadata);
         removed = persistent(removed);
+        reserved = persistent(reserved);
     }
 
     /** Returns the map itself if it is persistent already. */
@@ -118,6 +122,7 @@ public record ClusterMembership(
                 editor.blank,
                 editor.lostMetadata,
                 editor.removed,
+                editor.reserved,
                 editor.repair);
     }
 
@@ -129,6 +134,7 @@ public record ClusterMembership(
         private TreePMap<PartitionId, SortedSet<Integer>> blank;
         private TreePMap<Integer, UUID> lostMetadata;
         private TreePMap<Integer, UUID> removed;
+        private TreePMap<Integer, String> reserved;
         private RepairState repair;
 
         private Editor(ClusterMembership from) {
@@ -138,11 +144,20 @@ public record ClusterMembership(
             blank = persistent(from.blank);
             lostMetadata = persistent(from.lostMetadata);
             removed = persistent(from.removed);
+            reserved = persistent(from.reserved);
             repair = from.repair;
         }
 
         void setRepair(RepairState changed) {
             repair = changed;
+        }
+
+        void reserve(int nodeId, String raftAddress) {
+            reserved = reserved.plus(nodeId, raftAddress);
+        }
+
+        void release(int nodeId) {
+            reserved = reserved.minus(nodeId);
         }
 
         void setState(int nodeId, NodeState state) {

@@ -25,6 +25,7 @@ import io.raftlog.metadata.v1.RegisterNode;
 import io.raftlog.metadata.v1.RemoveNode;
 import io.raftlog.metadata.v1.ReplicaOfNode;
 import io.raftlog.metadata.v1.ReplicasOfNode;
+import io.raftlog.metadata.v1.ReserveNodeId;
 import io.raftlog.metadata.v1.StartMoves;
 import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.PartitionId;
@@ -323,6 +324,11 @@ public final class Commands {
 
     public static Command pauseMoves(boolean paused) {
         return command(change().setPauseMoves(paused));
+    }
+
+    public static Command reserveNodeId(String raftAddress, int initialNodes) {
+        return command(change().setReserveNodeId(
+                        ReserveNodeId.newBuilder().setRaftAddress(raftAddress).setInitialNodes(initialNodes)));
     }
 
     static Command recover(Recover recover) {

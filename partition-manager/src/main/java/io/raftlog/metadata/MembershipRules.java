@@ -52,6 +52,7 @@ final class MembershipRules {
             case REPLICAS_BEGUN -> replicasBegun(change.getReplicasBegun());
             case REPLACE_METADATA_REPLICA -> replaceMetadataReplica(change.getReplaceMetadataReplica());
             case METADATA_REPLICA_REMOVED -> metadataReplicaRemoved(change.getMetadataReplicaRemoved());
+            case RESERVE_NODE_ID -> new RegistrationRules(draft).reserve(change.getReserveNodeId());
             case RECOVER -> new RecoveryRules(draft).recover(change.getRecover());
             case NODE_DOWN -> new RepairRules(draft).nodeDown(change.getNodeDown());
             case NODE_UP -> new RepairRules(draft).nodeUp(change.getNodeUp());

@@ -1,9 +1,11 @@
 package io.raftlog.metadata;
 
 import io.raftlog.metadata.access.AccessImage;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -117,6 +119,18 @@ public final class MetadataImage {
     /** The nodes of a partition, the preferred leader first; empty if it does not exist. */
     public List<Integer> replicas(PartitionId partition) {
         return topics.replicas(partition);
+    }
+
+    /** The id that is registered or reserved for a Raft address. */
+    public Optional<Integer> nodeIdAt(NodeAddress raftAddress) {
+        return nodes().values().stream()
+                .filter(node -> node.raftAddress().equals(raftAddress))
+                .map(RegisteredNode::nodeId)
+                .findFirst()
+                .or(() -> membership().reserved().entrySet().stream()
+                        .filter(entry -> entry.getValue().equals(raftAddress.toString()))
+                        .map(Map.Entry::getKey)
+                        .findFirst());
     }
 
     /** How many replicas a partition should have. The partition must exist. */

@@ -207,6 +207,7 @@ final class MetadataSnapshotCodec {
                 .lostMetadata()
                 .forEach((id, directory) -> node(nodes, id).setLostMetadata(ByteStrings.of(directory)));
         membership.removed().forEach((id, directory) -> node(nodes, id).setRemovedDirectory(ByteStrings.of(directory)));
+        membership.reserved().forEach((id, address) -> node(nodes, id).setReservedFor(address));
         SnapshotMembership.Builder snapshot = SnapshotMembership.newBuilder();
         nodes.values().forEach(snapshot::addNodes);
         membership.reassignments().values().forEach(step -> snapshot.addReassignments(MetadataCodec.toProto(step)));
@@ -232,6 +233,7 @@ final class MetadataSnapshotCodec {
         SortedMap<Integer, NodeState> states = new TreeMap<>();
         SortedMap<Integer, UUID> lost = new TreeMap<>();
         SortedMap<Integer, UUID> removed = new TreeMap<>();
+        SortedMap<Integer, String> reserved = new TreeMap<>();
         for (SnapshotMembership.Node node : snapshot.getNodesList()) {
             NodeState state = NodeState.valueOf(node.getState().name());
             if (state != NodeState.ACTIVE) {
@@ -239,6 +241,9 @@ final class MetadataSnapshotCodec {
             }
             putIfSet(lost, node.getNodeId(), node.getLostMetadata());
             putIfSet(removed, node.getNodeId(), node.getRemovedDirectory());
+            if (!node.getReservedFor().isEmpty()) {
+                reserved.put(node.getNodeId(), node.getReservedFor());
+            }
         }
         Map<PartitionId, Reassignment> reassignments = new LinkedHashMap<>();
         snapshot.getReassignmentsList().stream()
@@ -253,6 +258,7 @@ final class MetadataSnapshotCodec {
                 decode(snapshot.getBlankList()),
                 lost,
                 removed,
+                reserved,
                 new RepairState(maintenance, snapshot.getMovesPaused()));
     }
 

@@ -1,9 +1,13 @@
 package io.raftlog.metadata;
 
 import io.raftlog.metadata.v1.RegisterNode;
+import io.raftlog.metadata.v1.ReserveNodeId;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /**
  * Applies the registration of a node, which may be new, restarted or previously removed, or may have a new data
@@ -71,6 +75,9 @@ final class RegistrationRules {
             markMetadataLost(node);
             return retryLater(node.nodeId());
         }
+        if (draft.membership().reserved().containsKey(node.nodeId())) {
+            draft.change(it -> it.release(node.nodeId()));
+        }
         if (draft.membership().removed().containsKey(node.nodeId())) {
             return rejoin(node);
         }
@@ -87,6 +94,31 @@ final class RegistrationRules {
             draft.changeAccess(draft.before().access().enforcing(draft.before().version() + 1));
         }
         draft.register(node);
+        return draft.done();
+    }
+
+    /** Reserves the id after the highest one in use, so that machines that are set up together get different ones. */
+    Decision reserve(ReserveNodeId command) {
+        NodeAddress address;
+        try {
+            address = NodeAddress.parse(command.getRaftAddress()).requireDialable();
+        } catch (IllegalArgumentException e) {
+            return refuse(ErrorCode.INVALID_REQUEST, "the Raft address is not a valid host:port", "");
+        }
+        if (draft.before().nodeIdAt(address).isPresent()) {
+            return draft.done();
+        }
+        SortedMap<Integer, String> reserved = draft.membership().reserved();
+        int highest = Stream.concat(draft.nodes().keySet().stream(), reserved.keySet().stream())
+                .reduce(Math.max(0, Math.min(command.getInitialNodes(), MAX_NODES)), Math::max);
+        if (highest == Integer.MAX_VALUE) {
+            return refuse(ErrorCode.LIMIT_EXCEEDED, "no node id follows " + highest, "set node.id to a free one");
+        }
+        if (reserved.size() >= MAX_NODES) {
+            // The oldest reservation gives way. Its id is not handed out again, because higher ones remain.
+            draft.change(it -> it.release(reserved.firstKey()));
+        }
+        draft.change(it -> it.reserve(highest + 1, address.toString()));
         return draft.done();
     }
 

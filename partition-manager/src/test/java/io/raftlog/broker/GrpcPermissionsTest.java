@@ -92,6 +92,7 @@ class GrpcPermissionsTest {
             CancelMove | topic: "orders" | alter cluster
             ChangeNode | node_id: 1 change: UNDRAIN | alter cluster
             PauseMoves | | alter cluster
+            ReserveNodeId | raft_address: "rl4:9501" | alter cluster
             RaiseLevel | | alter cluster
             Recover | | alter cluster, describe topic * | RECOVERY_REFUSED
             InitProducer | | write topic some

@@ -3,7 +3,9 @@ package io.raftlog.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.model.PartitionId;
+import io.raftlog.raft.EntryPosition;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Cases that {@link ClusterMembershipProperties} finds only after some thousands of tries. */
@@ -69,6 +71,27 @@ class ClusterMembershipTest {
         metadata.accept(Commands.drainNode(2));
 
         assertThat(metadata.refuse(Commands.drainNode(1)).message()).isEqualTo("node 1 is the only active node");
+    }
+
+    @Test
+    void aReservedIdIsKeptInSnapshotsUntilItsNodeRegisters() throws Exception {
+        metadata.nodes(3);
+        metadata.accept(Commands.reserveNodeId("n7:9501", 6));
+        metadata.accept(Commands.reserveNodeId("n8:9501", 6));
+        metadata.accept(Commands.registerNode(PlannedCluster.node(7, 0, ""), 1));
+        metadata.acceptWithoutEffect(Commands.reserveNodeId("n7:9501", 6));
+
+        var snapshot = new MetadataSnapshot(
+                new EntryPosition(1, 1),
+                metadata.state.image(),
+                new GroupLogImage(0, 0, List.of()),
+                List.of(),
+                Map.of());
+        assertThat(MetadataSnapshotCodec.decode(MetadataSnapshotCodec.encode(snapshot))
+                        .image()
+                        .membership()
+                        .reserved())
+                .isEqualTo(Map.of(8, "n8:9501"));
     }
 
     private void completeStep(PartitionId partition) {

@@ -216,6 +216,7 @@ class GoldenMetadataTest {
         commands.put("node-down", Commands.nodeDown(2));
         commands.put("node-up", Commands.nodeUp(2));
         commands.put("maintenance", Commands.maintenance(2, 7));
+        commands.put("reserve-node-id", Commands.reserveNodeId("n4:9501", 3));
         commands.put("pause-moves", Commands.pauseMoves(true));
         commands.putAll(accessCommands());
         return commands;

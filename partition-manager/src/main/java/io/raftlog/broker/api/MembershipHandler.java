@@ -17,6 +17,7 @@ import io.raftlog.metadata.plan.RebalancePlan;
 import io.raftlog.metadata.plan.RepairPlan;
 import io.raftlog.metadata.plan.ResizePlan;
 import io.raftlog.metadata.v1.Command;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.CancelMoveRequest;
@@ -29,6 +30,8 @@ import io.raftlog.protocol.v1.PauseMovesRequest;
 import io.raftlog.protocol.v1.PauseMovesResponse;
 import io.raftlog.protocol.v1.RaiseLevelResponse;
 import io.raftlog.protocol.v1.ReplicaMove;
+import io.raftlog.protocol.v1.ReserveNodeIdRequest;
+import io.raftlog.protocol.v1.ReserveNodeIdResponse;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -210,6 +213,17 @@ public final class MembershipHandler {
                     "for a longer absence, move the node's replicas away: raftlog node drain N");
         }
         return durationMs == 0 ? 0 : clock.millis() + durationMs;
+    }
+
+    public CompletableFuture<ReserveNodeIdResponse> reserveNodeId(ReserveNodeIdRequest request) {
+        return metadata.change(Commands.reserveNodeId(request.getRaftAddress(), request.getInitialNodes()))
+                .thenApply(after -> after.nodeIdAt(NodeAddress.parse(request.getRaftAddress()))
+                        .orElseThrow(() -> new RequestException(
+                                ErrorCode.CHANGE_IN_PROGRESS,
+                                "another node has just taken the reserved id",
+                                "try again")))
+                .thenApply(nodeId ->
+                        ReserveNodeIdResponse.newBuilder().setNodeId(nodeId).build());
     }
 
     public CompletableFuture<PauseMovesResponse> pauseMoves(PauseMovesRequest request) {

@@ -1,5 +1,6 @@
 package io.raftlog.client.admin;
 
+import io.raftlog.model.NodeAddress;
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;
 import java.util.List;
@@ -40,6 +41,13 @@ public interface Placement {
 
     /** Cancels the move of a partition. A move that has reached its last step completes anyway. */
     CompletableFuture<Void> cancelMove(TopicPartition partition);
+
+    /**
+     * Completes with the id for the node at a Raft address: the one that it has, or else a new one that no other address gets.
+     *
+     * @param initialNodes the ids up to this one are left to the initial nodes, which may not have joined yet
+     */
+    CompletableFuture<Integer> reserveNodeId(NodeAddress raftAddress, int initialNodes);
 
     /** Changes a node's membership. Completes with the moves that start, or would start in a dry run. */
     CompletableFuture<List<ReplicaMove>> changeNode(int nodeId, NodeChange change, ChangeMode mode);

@@ -85,6 +85,10 @@ final class ClusterService {
                 request -> List.of(ALTER.cluster()),
                 (caller, request) -> handlers.membership().pauseMoves(request));
         endpoints.unary(
+                ClusterGrpc.getReserveNodeIdMethod(),
+                request -> List.of(ALTER.cluster()),
+                (caller, request) -> handlers.membership().reserveNodeId(request));
+        endpoints.unary(
                 ClusterGrpc.getChangeNodeMethod(),
                 request -> List.of(ALTER.cluster()),
                 (caller, request) -> handlers.membership()

@@ -121,6 +121,23 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void machinesThatAreSetUpTogetherGetDifferentIdsAndKeepThem(@TempDir Path machines) {
+        List<String> hosts = List.of("rl4.invalid", "rl6.invalid", "rl4.invalid:9502", "rl4.invalid");
+        List<Integer> ids = List.of(2, 3, 4, 2);
+
+        for (int i = 0; i < hosts.size(); i++) {
+            TestStdio machine = TestStdio.create(machines.resolve("m" + i), Map.of(), "");
+            String setup = "setup --security-off --nodes 127.0.0.1 --cluster " + cluster.clusterId() + " --host "
+                    + hosts.get(i);
+
+            assertThat(machine.run(onCluster(setup.split(" "))))
+                    .as(machine.stderr())
+                    .isZero();
+            assertThat(machine.stdout()).contains("node " + ids.get(i) + " of");
+        }
+    }
+
+    @Test
     void produceReportsItsProgressWhenOutputFails() {
         create("full", 1);
         String lines = "a line\n".repeat(3000);

@@ -9,6 +9,7 @@ import io.raftlog.client.admin.ReplicaTarget;
 import io.raftlog.client.internal.routing.ClientWire;
 import io.raftlog.client.internal.routing.ClusterRouter;
 import io.raftlog.client.internal.routing.Failures;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.v1.CancelMoveRequest;
 import io.raftlog.protocol.v1.ChangeNodeRequest;
@@ -19,6 +20,8 @@ import io.raftlog.protocol.v1.MoveReplicasRequest;
 import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.protocol.v1.PartitionInfo;
 import io.raftlog.protocol.v1.PauseMovesRequest;
+import io.raftlog.protocol.v1.ReserveNodeIdRequest;
+import io.raftlog.protocol.v1.ReserveNodeIdResponse;
 import io.raftlog.protocol.v1.TopicInfo;
 import java.time.Duration;
 import java.util.Comparator;
@@ -120,6 +123,16 @@ final class RoutedPlacement implements Placement {
                 PauseMovesRequest.newBuilder().setPaused(paused).build();
         return forApplications(
                 router.change(ClusterGrpc.getPauseMovesMethod(), request).thenAccept(response -> {}));
+    }
+
+    @Override
+    public CompletableFuture<Integer> reserveNodeId(NodeAddress raftAddress, int initialNodes) {
+        ReserveNodeIdRequest request = ReserveNodeIdRequest.newBuilder()
+                .setRaftAddress(raftAddress.toString())
+                .setInitialNodes(initialNodes)
+                .build();
+        return forApplications(router.change(ClusterGrpc.getReserveNodeIdMethod(), request)
+                .thenApply(ReserveNodeIdResponse::getNodeId));
     }
 
     private static PlacementDescription description(GetMetadataResponse response) {

@@ -298,7 +298,7 @@ public abstract class Subcommand implements Callable<Integer> {
     }
 
     /** The servers given by {@code --bootstrap-server}, or else by {@code RAFTLOG_BOOTSTRAP}. */
-    private Optional<String> namedServers() {
+    protected final Optional<String> namedServers() {
         return Optional.ofNullable(global().bootstrapServers)
                 .or(() -> stdio().variable("RAFTLOG_BOOTSTRAP").filter(any -> global().profile == null));
     }

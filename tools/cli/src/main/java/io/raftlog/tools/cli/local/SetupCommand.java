@@ -7,7 +7,6 @@ import io.raftlog.broker.config.TlsSettings;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
-import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.DefaultPorts;
@@ -132,7 +131,7 @@ public final class SetupCommand extends Subcommand {
         List<NodeAddress> founders = listed.subList(0, Math.min(listed.size(), FoundingNodes.MAX_NODES));
         NodeAddress own = host == null ? thisMachine(listed) : address(host);
         boolean isFounder = founders.contains(own);
-        int nodeId = listed.contains(own) ? listed.indexOf(own) + 1 : nextNodeId(founders, own);
+        int nodeId = listed.contains(own) ? listed.indexOf(own) + 1 : reserveNodeId(listed, own);
 
         Map<String, String> settings = new LinkedHashMap<>();
         settings.put("cluster.id", clusterId);
@@ -283,25 +282,16 @@ public final class SetupCommand extends Subcommand {
         }
     }
 
-    /** Returns the node id of this machine if it is already a member of the cluster, and otherwise the next free id. */
-    private int nextNodeId(List<NodeAddress> founders, NodeAddress own) throws Exception {
-        String servers = founders.stream()
-                .map(node -> new NodeAddress(node.host(), DefaultPorts.CLIENT).toString())
-                .collect(Collectors.joining(","));
+    /** Returns the node id of this machine if it is already a member of the cluster, and otherwise reserves one. */
+    private int reserveNodeId(List<NodeAddress> listed, NodeAddress own) throws Exception {
+        String servers = namedServers()
+                .orElseGet(() -> listed.stream()
+                        .map(node -> new NodeAddress(node.host(), DefaultPorts.CLIENT).toString())
+                        .collect(Collectors.joining(",")));
         ClientConfig running = clientConfig(
                 Profile.EMPTY.with(Profile.Key.BOOTSTRAP_SERVERS, servers).with(Profile.Key.CLUSTER_ID, clusterId));
         try (RaftlogClient client = RaftlogClient.connect(running)) {
-            List<ClusterDescription.Node> known =
-                    await(client.admin().describeCluster()).nodes();
-            return known.stream()
-                    .filter(node -> node.address().host().equals(own.host()))
-                    .mapToInt(ClusterDescription.Node::nodeId)
-                    .findFirst()
-                    .orElseGet(() -> 1
-                            + known.stream()
-                                    .mapToInt(ClusterDescription.Node::nodeId)
-                                    .max()
-                                    .orElse(0));
+            return await(client.admin().placement().reserveNodeId(own, listed.size()));
         }
     }
 
