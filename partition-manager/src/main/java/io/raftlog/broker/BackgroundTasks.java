@@ -159,7 +159,9 @@ final class BackgroundTasks implements AutoCloseable {
                         new RefusalHandover(
                                 () -> storage.space().low()
                                         || consensus.impairment().reason().isPresent(),
-                                () -> logs.damaged().stream()
+                                () -> Stream.concat(
+                                                logs.damaged().stream(),
+                                                serving.fetch().withStrandedConsumers())
                                         .map(PartitionId::asUuid)
                                         .collect(Collectors.toSet()),
                                 () -> serving.gate().refusal().isEmpty(),

@@ -101,6 +101,7 @@ record Serving(
         ServingGate gate,
         NodeReadiness readiness,
         NodeReports nodeReports,
+        FetchHandler fetch,
         Map<String, NodeAddress> clientAddresses,
         Map<String, NodeAddress> kafkaAddresses,
         long incarnation) {
@@ -208,7 +209,8 @@ record Serving(
         node.monitoring()
                 .ifPresent(monitoring -> monitoring.serve(
                         gate, readiness, handlers, storage, node.budgetWatch(), shared.logins(), node.authorizer()));
-        return new Serving(gate, readiness, nodeReports, clientAddresses, kafkaAddresses, incarnation);
+        return new Serving(
+                gate, readiness, nodeReports, handlers.fetch(), clientAddresses, kafkaAddresses, incarnation);
     }
 
     /** The advertised address of the default gRPC listener, which is the node's address in the metadata. */

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
@@ -49,6 +50,7 @@ class NearestReplicaTest {
             PartitionId id = nodes.start().createPartition(ORDERS.topic());
             int leader = nodes.leaderOf(id);
             int follower = leader % 3 + 1;
+            assertARepeatedRefusalNamesTheLeader(nodes, follower, leader);
             var kafka = new KafkaAccess(nodes);
             try (KafkaProducer<String, String> producer = kafka.producer(leader, Map.of("transactional.id", "t"));
                     KafkaConsumer<String, String> consumer = kafka.consumer(
@@ -175,6 +177,20 @@ class NearestReplicaTest {
                                 "entity {user: 'shop'} consumer_byte_rate: 100000", AlterQuotaRequest.class));
                 eventually().until(() -> kafkaFetch(shop, follower).throttleTimeMs() > 0);
             }
+        }
+    }
+
+    /** Fetches as librdkafka 2.0.2 does, from a follower that has no lease. */
+    private static void assertARepeatedRefusalNamesTheLeader(TestCluster nodes, int follower, int leader)
+            throws Exception {
+        var request = ((FetchRequestData) RawKafkaClient.request(ApiKeys.FETCH)).setRackId("rack-" + follower);
+        request.topics().get(0).setTopic(ORDERS.topic());
+        try (var client = new RawKafkaClient(nodes.node(follower).kafkaAddress().orElseThrow())) {
+            Callable<Integer> redirect = () -> firstPartition((FetchResponseData)
+                            client.call(ApiKeys.FETCH, (short) 11, request).data())
+                    .preferredReadReplica();
+            assertThat(redirect.call()).as("the first refusal").isEqualTo(-1);
+            eventually().until(redirect, node -> node == leader);
         }
     }
 

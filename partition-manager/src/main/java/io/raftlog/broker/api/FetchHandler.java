@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Handles fetches. A fetch that finds too few bytes waits for more (long polling).
@@ -82,6 +83,11 @@ public final class FetchHandler {
         this.executor = executor;
         this.random = random;
         this.meter = meter;
+    }
+
+    /** See {@link ReadReplicaSelector#withStrandedConsumers}. */
+    public Stream<PartitionId> withStrandedConsumers() {
+        return replicas.selector().withStrandedConsumers();
     }
 
     /**

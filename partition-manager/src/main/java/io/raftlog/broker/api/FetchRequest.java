@@ -47,11 +47,16 @@ public record FetchRequest(
      * The rack of a client (KIP-392).
      *
      * @param reachable whether the client's listener has an address for a node
+     * @param sticky whether the client may keep dialing a dead follower until the leader changes, as librdkafka does
      */
-    public record Rack(String name, IntPredicate reachable) {
+    public record Rack(String name, IntPredicate reachable, boolean sticky) {
         /** Returns empty if the name is empty, as it is for a client without a rack. */
         public static Optional<Rack> of(String name, IntPredicate reachable) {
-            return name.isEmpty() ? Optional.empty() : Optional.of(new Rack(name, reachable));
+            return name.isEmpty() ? Optional.empty() : Optional.of(new Rack(name, reachable, false));
+        }
+
+        public Rack asSticky() {
+            return new Rack(name, reachable, true);
         }
 
         boolean contains(int nodeId, MetadataImage image) {

@@ -27,6 +27,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * Selects the follower to which a leader sends the consumers of a rack (KIP-392). Only a follower that has just
@@ -71,6 +72,9 @@ public final class ReadReplicaSelector {
         final CompletableFuture<Void> firstOutcome = new CompletableFuture<>();
         volatile long neededNanos;
         volatile long redirectUntilNanos;
+
+        /** Whether a {@linkplain FetchRequest.Rack#sticky sticky} consumer was sent to the follower. */
+        volatile boolean sticky;
         /** The leader's high watermark at the previous offer; -1 before the first. */
         volatile long highWatermark = -1;
 
@@ -138,11 +142,21 @@ public final class ReadReplicaSelector {
                 if (!lease.firstOutcome.isDone()) {
                     return new Selection(0, Optional.of(lease.firstOutcome));
                 } else if (lease.redirectUntilNanos - nanoTime.getAsLong() > 0) {
+                    if (rack.sticky()) {
+                        lease.sticky = true;
+                    }
                     return new Selection(follower, Optional.empty());
                 }
             }
         }
         return Selection.LEADER;
+    }
+
+    /** The partitions that need another leader, because only that makes their consumers leave a dead follower. */
+    public Stream<PartitionId> withStrandedConsumers() {
+        return leases.values().stream()
+                .filter(lease -> lease.sticky && suspected.test(lease.key.follower()))
+                .map(lease -> lease.key.partition());
     }
 
     private Lease need(Key key) {
@@ -212,11 +226,11 @@ public final class ReadReplicaSelector {
     /**
      * Requires of the follower the records that were committed at the previous offer. So lag is measured in time, as
      * in Kafka, and a distant follower of a busy partition qualifies. Empty if the follower does not vote, as while it
-     * catches up or after its removal.
+     * catches up or after its removal, or if it is out of sync: with a stalled disk it applies records that it cannot serve.
      */
     private Optional<Offer> nextOffer(Lease lease, PartitionReplica.Status status) {
         Optional<Follower> voter = status.followers().stream()
-                .filter(follower -> follower.nodeId() == lease.key.follower())
+                .filter(follower -> follower.nodeId() == lease.key.follower() && follower.inSync())
                 .findAny();
         if (voter.isEmpty() || suspected.test(lease.key.follower())) {
             return Optional.empty();

@@ -172,10 +172,31 @@ class FollowerFetchTest {
         pass(Duration.ofSeconds(1));
         assertThat(fetch(atLeader, 0)).as("no voter").isEqualTo("records");
 
+        leader.followers = List.of(new Follower(OTHER, 1, 0, false));
+        pass(Duration.ofSeconds(1));
+        assertThat(fetch(atLeader, 0)).as("out of sync").isEqualTo("records");
+
         leader.followers = List.of(new Follower(OTHER, 0, 0, true));
         followerNode.gate.stop();
         pass(Duration.ofSeconds(1));
         assertThat(fetch(atLeader, 0)).as("stopping").isEqualTo("records");
+    }
+
+    @Test
+    void onlyAStickyConsumerAtADeadFollowerCostsAChangeOfLeader() {
+        fetch(atLeader, 0);
+        leaderNode.suspected.add(OTHER);
+        assertThat(atLeader.withStrandedConsumers()).isEmpty();
+
+        leaderNode.suspected.clear();
+        fetch(atLeader, target(0, NEAR.map(Rack::asSticky)));
+        assertThat(atLeader.withStrandedConsumers()).isEmpty();
+        leaderNode.suspected.add(OTHER);
+        assertThat(atLeader.withStrandedConsumers()).containsExactly(id);
+
+        leader.loseLeadershipTo(3);
+        pass(Duration.ofSeconds(1));
+        assertThat(atLeader.withStrandedConsumers()).isEmpty();
     }
 
     @Test

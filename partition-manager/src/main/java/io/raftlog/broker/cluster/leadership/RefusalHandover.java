@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Hands leadership over to other nodes while this node cannot do a leader's work: it is not ready, its disk is
- * full, it is impaired, or a replica is damaged. It keeps trying, because a transfer may fail, and an election may bring
+ * full, it is impaired, a replica is damaged, or consumers wait at a dead follower. It keeps trying, because a transfer may fail, and an election may bring
  * leadership back.
  *
  * <p>Confined to one thread.
@@ -27,7 +27,7 @@ public final class RefusalHandover {
     private static final int STARTUP_GRACE_PASSES = 5;
 
     private final BooleanSupplier unfit;
-    private final Supplier<Set<UUID>> damaged;
+    private final Supplier<Set<UUID>> unwanted;
     private final BooleanSupplier ready;
     private final RaftGroups groups;
     private final Duration contactTimeout;
@@ -37,7 +37,7 @@ public final class RefusalHandover {
 
     /**
      * @param unfit whether this node's disk is full, or the node is impaired
-     * @param damaged the groups whose replica on this node is damaged
+     * @param unwanted the groups to hand over even if this node is fit
      * @param ready whether this node is ready
      * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead tests whether a node may lead; any other would transfer the leadership
@@ -45,13 +45,13 @@ public final class RefusalHandover {
      */
     public RefusalHandover(
             BooleanSupplier unfit,
-            Supplier<Set<UUID>> damaged,
+            Supplier<Set<UUID>> unwanted,
             BooleanSupplier ready,
             RaftGroups groups,
             Duration contactTimeout,
             IntPredicate mayLead) {
         this.unfit = unfit;
-        this.damaged = damaged;
+        this.unwanted = unwanted;
         this.ready = ready;
         this.groups = groups;
         this.contactTimeout = contactTimeout;
@@ -62,7 +62,7 @@ public final class RefusalHandover {
         unreadyPasses = ready.getAsBoolean() ? 0 : unreadyPasses + 1;
         boolean all = unfit.getAsBoolean() || unreadyPasses > STARTUP_GRACE_PASSES;
         int handedOver = new LeadershipHandover(groups, contactTimeout, mayLead)
-                .handOver(all ? groups::open : damaged, HANDOVER_TIMEOUT);
+                .handOver(all ? groups::open : unwanted, HANDOVER_TIMEOUT);
         if (handedOver > 0) {
             LOG.info("handed over {} groups that this node cannot lead", handedOver);
         }

@@ -15,6 +15,7 @@ import io.raftlog.partition.Isolation;
 import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +75,7 @@ final class FetchRequests extends KafkaEndpoint {
     private final KafkaBackend backend;
     private final int maxSessionPartitions;
     private final FetchSessions sessions;
+    private final FetchRedirects redirects = new FetchRedirects(System::nanoTime);
 
     /**
      * The number of partitions in the fetch session of each in-flight incremental fetch, summed over those fetches. The
@@ -157,6 +159,7 @@ final class FetchRequests extends KafkaEndpoint {
                     setError(data, id.get(), error, version, response);
                 } else if (refused != Errors.NONE) {
                     setError(data, id.get(), refused, version, response);
+                    redirectIfStuck(received, new Entry(name.orElseThrow(), id.get(), partition, data));
                 } else {
                     entries.add(new Entry(name.orElseThrow(), id.get(), partition, data));
                 }
@@ -175,7 +178,7 @@ final class FetchRequests extends KafkaEndpoint {
                 .map(entry -> validateLastFetchedEpoch(entry, version, response))
                 .toArray(CompletableFuture[]::new);
         CompletableFuture.allOf(validated)
-                .thenRun(() -> read(body, access, response, entries, session, reply))
+                .thenRun(() -> read(received, access, response, entries, session, reply))
                 .exceptionally(failure -> {
                     reply.completeExceptionally(failure);
                     return null;
@@ -224,12 +227,13 @@ final class FetchRequests extends KafkaEndpoint {
     }
 
     private void read(
-            FetchRequest body,
+            KafkaRequest received,
             RequestAccess access,
             FetchResponseData response,
             List<Entry> entries,
             FetchSession session,
             CompletableFuture<Reply> reply) {
+        var body = (FetchRequest) received.body();
         FetchRequestData request = body.data();
         List<Entry> readable = entries.stream().filter(Entry::isReadable).toList();
         // Do not wait if a partition has an error, so that the client sees the error at once.
@@ -238,8 +242,9 @@ final class FetchRequests extends KafkaEndpoint {
                         .mapToInt(topic -> topic.partitions().size())
                         .sum();
         Isolation isolation = isolation(request.isolationLevel());
-        Optional<Rack> rack =
-                Rack.of(request.rackId(), node -> backend.broker(node).isPresent());
+        Optional<Rack> rack = Rack.of(
+                        request.rackId(), node -> backend.broker(node).isPresent())
+                .map(Rack::asSticky);
         CompletableFuture<FetchReply<StoredBatches>> read = backend.handlers()
                 .fetch()
                 .find(new io.raftlog.broker.api.FetchRequest(
@@ -262,6 +267,7 @@ final class FetchRequests extends KafkaEndpoint {
                         topic -> access.allows(READ.topic(topic)) ? Errors.NONE : access.check(READ.topic(topic)));
                 if (error == Errors.NONE) {
                     fill(entry.data(), fetched.partitions().get(i), isolation, body.version(), response);
+                    redirectIfStuck(received, entry);
                 } else {
                     entry.data().setErrorCode(error.code());
                 }
@@ -280,6 +286,26 @@ final class FetchRequests extends KafkaEndpoint {
                 read.cancel(false);
             }
         });
+    }
+
+    /** See {@link FetchRedirects}. A consumer that sends leader epochs (KIP-320) returns to the leader by itself. */
+    private void redirectIfStuck(KafkaRequest received, Entry entry) {
+        if (entry.data().errorCode() != Errors.NOT_LEADER_OR_FOLLOWER.code()
+                || entry.requested().currentLeaderEpoch() >= 0
+                || ((FetchRequest) received.body()).rackId().isEmpty()
+                || !redirects.onRefusal(received.context().connectionId, entry.id())) {
+            return;
+        }
+        int self = backend.config().nodeId();
+        // A node that is cut off knows no leader. Another replica may, and then passes the consumer on.
+        backend.leaders()
+                .find(entry.id())
+                .map(leader -> leader.nodeId())
+                .or(() -> backend.metadata().image().replicas(entry.id()).stream()
+                        .filter(node -> node != self)
+                        .min(Comparator.comparing(node -> backend.broker(node).isEmpty())))
+                .filter(node -> node != self)
+                .ifPresent(entry.data()::setPreferredReadReplica);
     }
 
     static Isolation isolation(byte level) {
