@@ -445,6 +445,19 @@ class KafkaClientsTest {
     }
 
     @Test
+void aRecordBeyondTheLargestRequestFailsAlone() throws Exception {
+try (Admin admin = kafka.admin(1)) { get(admin.createTopics(List.of(new NewTopic("alone", 1, (short) 3))).all()); }
+nodes.awaitStable();
+Map<String, Object> large = Map.of("max.request.size", 50 << 20, "buffer.memory", 64 << 20);
+try (var producer = new KafkaProducer<>(kafka.settings(1, large), new ByteArraySerializer(), new ByteArraySerializer())) {
+var huge = producer.send(new ProducerRecord<>("alone", new byte[40_000_000]));
+var small = IntStream.range(0, 20).mapToObj(i -> producer.send(new ProducerRecord<>("alone", new byte[200]))).toList();
+
+assertThatThrownBy(() -> get(huge)).hasCauseInstanceOf(RecordTooLargeException.class);
+for (int i = 0; i < small.size(); i++) { assertThat(get(small.get(i)).offset()).isEqualTo(i); }
+}}
+
+@Test
     void logAppendTimeReplacesTheProducersTimestamp() throws Exception {
         try (Admin admin = kafka.admin(1)) {
             get(admin.createTopics(List.of(new NewTopic("stamped", 1, (short) 3)

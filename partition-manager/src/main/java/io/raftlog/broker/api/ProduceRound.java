@@ -48,6 +48,12 @@ public final class ProduceRound {
             return append.result();
         }
 
+        /** Fails a batch that was not read. If the refusal is retriable, later batches cannot overtake the retry. */
+        public CompletableFuture<Appended> refuse(PartitionId id, Refusal refusal) {
+            return handler.refuse(id, List.of(ByteBuffer.allocate(0)), order, refusal)
+                    .get(0);
+        }
+
         /**
          * With transaction protocol version 2, adds the round's partitions to the transaction. With the older protocol,
          * verifies that the producer has added them.

@@ -560,8 +560,8 @@ public final class ConfigKeys {
                     32 * MIB,
                     between(MIB, 1024 * MIB),
                     LOW,
-                    "Largest request of a Kafka client; a larger one ends its connection. The heap must have room for two"
-                            + " of them beside max.in.flight.bytes.")
+                    "Largest request of a Kafka client; of a larger Produce request, the batches that do not fit are refused."
+                            + " The heap must have room for two requests beside max.in.flight.bytes.")
             .define(
                     MAX_IN_FLIGHT_BYTES,
                     LONG,

@@ -171,7 +171,7 @@
 
 - subject: "`socket.request.max.bytes`, `max.connections`"
   kafka: 100 MiB, and unlimited. Above a connection limit, new connections wait
-  raftlog: 32 MiB, and as many as the heap and a quarter of the open file limit allow. Above a connection limit, an idle connection is closed for each new one
+  raftlog: 32 MiB, and as many as the heap and a quarter of the open file limit allow. A larger `Produce` request keeps its connection, and the batches that do not fit get a retriable error. Above a connection limit, an idle connection is closed for each new one
   reason: requests are held in the heap, and replicas need file descriptors
 
 # Topics, settings and the cluster

@@ -111,7 +111,7 @@ final class BulkRequest {
                     }
                     RequestParser.Parsed parsed;
                     try {
-                        parsed = RequestParser.parse(context, frame.bytes(), maxEntries);
+                        parsed = frame.parse(context, maxEntries);
                     } catch (RuntimeException e) {
                         onUnreadable.accept(String.valueOf(e.getMessage()));
                         return CompletableFuture.completedFuture(Reply.CLOSE);

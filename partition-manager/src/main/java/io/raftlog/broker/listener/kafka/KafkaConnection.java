@@ -246,7 +246,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             if (frame.bytes().capacity() > LoginPhase.MAX_REQUEST_BYTES) {
                 throw new IllegalArgumentException("it has more than " + LoginPhase.MAX_REQUEST_BYTES + " bytes");
             }
-            RequestParser.Parsed parsed = RequestParser.parse(context, frame.bytes(), LoginPhase.MAX_REQUEST_BYTES);
+            RequestParser.Parsed parsed = frame.parse(context, LoginPhase.MAX_REQUEST_BYTES);
             return new Received(context, new KafkaRequest(context, parsed.body(), order), null, frame);
         }
         ApiKeys key = context.header.apiKey();
@@ -256,7 +256,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         // length takes at least one byte.
         int entries = frame.bytes().remaining();
         try {
-            RequestParser.Parsed parsed = RequestParser.parse(context, frame.bytes(), maxInline);
+            RequestParser.Parsed parsed = frame.parse(context, maxInline);
             entries = parsed.entries();
             if (entries <= maxInline && !isCostly && tryCount(frame, BulkRequest.chargedEntries(key, entries))) {
                 return new Received(context, new KafkaRequest(context, parsed.body(), order), null, frame);

@@ -8,6 +8,7 @@ import io.raftlog.broker.api.ProduceRound;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.AppendResult.Appended;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.record.RecordBatch;
@@ -56,7 +57,7 @@ final class ProduceRequests {
      */
     private static final short LEADER_ENLISTS = 12;
 
-    private static final short HAS_TOPIC_ID = 13;
+    static final short HAS_TOPIC_ID = 13;
     private static final Set<Short> VALID_ACKS = Set.of((short) -1, (short) 0, (short) 1);
 
     /** Errors that occur before a transactional batch reaches the log. Kafka sends no log start offset with them. */
@@ -258,7 +259,10 @@ final class ProduceRequests {
             return CompletableFuture.completedFuture(null);
         }
         ByteBuffer batch = batch(partition);
-        return appends.add(id.get(), batch).handle((appended, failure) -> {
+        CompletableFuture<Appended> result = partition.records() instanceof OversizedProduce.Skipped skipped
+                ? appends.refuse(id.get(), skipped.refusal())
+                : appends.add(id.get(), batch);
+        return result.handle((appended, failure) -> {
             if (failure == null) {
                 return response.setBaseOffset(appended.baseOffset())
                         .setLogAppendTimeMs(appended.logAppendTime())

@@ -14,6 +14,8 @@ import io.raftlog.budget.SlotPool.Slot;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.apache.kafka.common.requests.RequestContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,10 +47,26 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     /** The first two bytes of a TLS handshake: the record type and the major version. */
     private static final int TLS_HELLO = 0x1603;
 
+    /** The largest request that librdkafka can be set to send. A longer length prefix is text of another protocol. */
+    private static final int MAX_OVERSIZED_BYTES = 1_000_000_000;
+
     private static final byte[] EMPTY = {};
 
-    /** A complete request. Its receiver must release the memory. */
-    record Frame(ByteBuffer bytes, Lease memory) {}
+    /**
+     * A complete request. Its receiver must release the memory.
+     *
+     * @param oversized null unless batches of the request were skipped
+     */
+    record Frame(ByteBuffer bytes, Lease memory, @Nullable OversizedProduce oversized) {
+        /** Parses the bytes after the header; see {@link RequestParser#parse}. */
+        RequestParser.Parsed parse(RequestContext context, int maxEntries) {
+            RequestParser.Parsed parsed = RequestParser.parse(context, bytes, maxEntries);
+            if (oversized != null) {
+                oversized.markSkipped(((ProduceRequest) parsed.body()).data());
+            }
+            return parsed;
+        }
+    }
 
     private final MemoryPool memory;
     private final Slot slot;
@@ -60,6 +78,7 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     private int length;
     private byte[] frame = EMPTY;
     private int filled;
+    private @Nullable OversizedProduce oversized;
     private @Nullable Lease lease;
 
     /**
@@ -76,8 +95,8 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     private volatile boolean awaitsQuorum;
 
     /**
-     * @param maxBytes the size limit of one request; a longer request closes the connection, as in Kafka
-     *     ({@code socket.request.max.bytes})
+     * @param maxBytes the size limit of one request ({@code socket.request.max.bytes}). A longer one closes the
+     *     connection, unless it is an {@link OversizedProduce}.
      */
     RequestFrames(MemoryPool memory, Slot slot, int maxBytes) {
         this.memory = memory;
@@ -154,10 +173,18 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
         length = length << Byte.SIZE | input.readUnsignedByte();
         lengthBytesRead++;
         if (lengthBytesRead == Integer.BYTES && (length <= 0 || length > maxBytes)) {
-            throw new TooLongFrameException("a request of " + Integer.toUnsignedString(length) + " bytes; 1 to "
-                    + maxBytes + " are allowed (socket.request.max.bytes)"
-                    + (length >>> Short.SIZE == TLS_HELLO ? "; it speaks TLS, and this port does not" : ""));
+            if (length <= 0 || length > MAX_OVERSIZED_BYTES || length >>> Short.SIZE == TLS_HELLO) {
+                throw tooLong(length, maxBytes);
+            }
+            oversized = new OversizedProduce(length, maxBytes);
+            length = maxBytes;
         }
+    }
+
+    static TooLongFrameException tooLong(int length, int maxBytes) {
+        return new TooLongFrameException("a request of " + Integer.toUnsignedString(length) + " bytes; 1 to "
+                + maxBytes + " are allowed (socket.request.max.bytes)"
+                + (length >>> Short.SIZE == TLS_HELLO ? "; it speaks TLS, and this port does not" : ""));
     }
 
     private Lease lease(ChannelHandlerContext context) {
@@ -215,12 +242,18 @@ final class RequestFrames extends ChannelInboundHandlerAdapter {
     }
 
     private void readFrame(ChannelHandlerContext context) {
-        int bytes = Math.min(input.readableBytes(), frame.length - filled);
-        input.readBytes(frame, filled, bytes);
-        filled += bytes;
-        lease(context).progress(bytes);
-        if (filled == length) {
-            Frame complete = new Frame(ByteBuffer.wrap(frame), lease(context));
+        int readable = input.readableBytes();
+        if (oversized == null) {
+            int bytes = Math.min(readable, frame.length - filled);
+            input.readBytes(frame, filled, bytes);
+            filled += bytes;
+        } else {
+            filled = oversized.read(input, frame, filled);
+        }
+        lease(context).progress(readable - input.readableBytes());
+        if (oversized == null ? filled == length : oversized.isComplete()) {
+            Frame complete = new Frame(ByteBuffer.wrap(frame, 0, filled), lease(context), oversized);
+            oversized = null;
             frame = EMPTY;
             filled = 0;
             length = 0;

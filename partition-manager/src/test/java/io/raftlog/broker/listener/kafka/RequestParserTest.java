@@ -135,7 +135,7 @@ class RequestParserTest {
         }
     }
 
-    private static RequestContext context(ApiKeys key, short version) {
+    static RequestContext context(ApiKeys key, short version) {
         return KafkaConnection.contextOf(
                 new RequestHeader(key, version, "", 0), Caller.anonymous(InetAddress.getLoopbackAddress(), ""));
     }
