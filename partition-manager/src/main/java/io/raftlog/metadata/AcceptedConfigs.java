@@ -54,7 +54,7 @@ final class AcceptedConfigs {
                 BOOLEAN,
                 false,
                 null,
-                "a replica that lacks acknowledged records never leads");
+                "a replica that lacks acknowledged records never leads, so true is refused");
     }
 
     /** The keys of the ignored settings. They are stored and listed, but are not among a topic's effective settings. */

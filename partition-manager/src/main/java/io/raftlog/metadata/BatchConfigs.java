@@ -29,8 +29,8 @@ final class BatchConfigs {
                         RecordBatch.DEFAULT_MAX_BYTES,
                         atLeast(0),
                         ConfigDef.Importance.MEDIUM,
-                        "Largest record batch, in bytes after compression, that the topic accepts. A batch above "
-                                + (RecordBatch.MAX_BYTES >> 20) + " MiB is refused regardless of this setting. Large"
+                        "Largest record batch, in bytes after compression, that the topic accepts. A value above "
+                                + (RecordBatch.MAX_BYTES >> 20) + " MiB is refused. Large"
                                 + " batches delay other partitions' records on the same connections and disks.")
                 .define(
                         TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG,

@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.record.RecordBatch;
 import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
 import static org.apache.kafka.common.config.ConfigDef.Range.between;
 
@@ -183,7 +184,19 @@ public final class TopicConfigs {
         }
     }
 
-    private static Optional<Refusal> checkSize(String key, String value) {
+    /**
+     * Refuses values that pass {@link #check}, but would promise what raftlog does not do. The proposer calls it, so
+     * that the outcome of a stored command does not depend on the limits of a build.
+     */
+public static Optional<Refusal> checkHonoured(Map<String, String> set) {
+if (check(set, 1).isPresent()) { return Optional.empty(); }
+if (BatchConfigs.maxMessageBytes(set) > RecordBatch.MAX_BYTES) {
+return Optional.of(new Refusal(ErrorCode.INVALID_CONFIG, TopicConfig.MAX_MESSAGE_BYTES_CONFIG + " " + BatchConfigs.maxMessageBytes(set) + " cannot be honoured: a batch has at most " + (RecordBatch.MAX_BYTES >> 20) + " MiB", "set it to " + RecordBatch.MAX_BYTES + " or less")); }
+String unclean = TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG;
+return Boolean.parseBoolean(set.getOrDefault(unclean, "").trim()) ? Optional.of(new Refusal(ErrorCode.INVALID_CONFIG, unclean + " cannot be honoured: a replica that lacks acknowledged records never leads", "leave it out; after the loss of a majority:  raftlog cluster recover")) : Optional.empty();
+}
+
+private static Optional<Refusal> checkSize(String key, String value) {
         if (LONG_WHITESPACE.matcher(value.trim()).find()) {
             return Optional.of(new Refusal(
                     ErrorCode.INVALID_CONFIG,

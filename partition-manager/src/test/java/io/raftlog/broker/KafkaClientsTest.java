@@ -419,7 +419,7 @@ class KafkaClientsTest {
         new Random(1).nextBytes(largest);
         try (Admin admin = kafka.admin(1)) {
             get(admin.createTopics(List.of(
-                            new NewTopic("wide", 1, (short) 3).configs(Map.of("max.message.bytes", "50000000")),
+                            new NewTopic("wide", 1, (short) 3).configs(Map.of("max.message.bytes", "16777216")),
                             new NewTopic("usual", 1, (short) 3)))
                     .all());
         }
@@ -456,6 +456,18 @@ var small = IntStream.range(0, 20).mapToObj(i -> producer.send(new ProducerRecor
 assertThatThrownBy(() -> get(huge)).hasCauseInstanceOf(RecordTooLargeException.class);
 for (int i = 0; i < small.size(); i++) { assertThat(get(small.get(i)).offset()).isEqualTo(i); }
 }}
+
+@Test
+void aSettingThatCannotBeHonouredIsRefused() throws Exception {
+var topic = new ConfigResource(ConfigResource.Type.TOPIC, "honoured");
+try (Admin admin = kafka.admin(1)) { get(admin.createTopics(List.of(new NewTopic("honoured", 1, (short) 3))).all());
+
+Map.of("max.message.bytes", "50000000", "unclean.leader.election.enable", " TRUE").forEach((key, value) -> {
+var created = admin.createTopics(List.of(new NewTopic("refused", 1, (short) 3).configs(Map.of(key, value))));
+var altered = admin.incrementalAlterConfigs(Map.of(topic, List.of(alter(key, value, AlterConfigOp.OpType.SET))));
+for (var result : List.of(created.all(), altered.all())) {
+assertThatThrownBy(() -> get(result)).hasCauseInstanceOf(InvalidConfigurationException.class).hasMessageContainingAll(key, "cannot be honoured"); }
+}); }}
 
 @Test
     void logAppendTimeReplacesTheProducersTimestamp() throws Exception {

@@ -9,6 +9,7 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
@@ -66,6 +67,7 @@ public final class TopicHandler {
     /** @param assignments the nodes of each partition, the preferred leader first; empty to let the cluster choose */
     public CompletableFuture<CreateTopicResponse> create(
             Caller caller, CreateTopicRequest request, List<List<Integer>> assignments) {
+        RequestException.throwIfPresent(TopicConfigs.checkHonoured(request.getConfigsMap()));
         UUID id = PartitionId.toTopicId(UUID.randomUUID());
         Command command = forPlacement(
                 caller,
@@ -148,6 +150,7 @@ public final class TopicHandler {
     public CompletableFuture<AlterTopicResponse> alter(
             Caller caller, AlterTopicRequest request, List<List<Integer>> assignments) {
         return metadata.topic(request.getName()).thenCompose(topic -> {
+            RequestException.throwIfPresent(TopicConfigs.checkHonoured(request.getSetConfigsMap()));
             Map<String, String> after = new HashMap<>(topic.configs());
             request.getUnsetConfigsList().forEach(after::remove);
             after.putAll(request.getSetConfigsMap());

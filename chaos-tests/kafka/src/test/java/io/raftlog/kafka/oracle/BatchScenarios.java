@@ -81,7 +81,7 @@ final class BatchScenarios {
         int size = exact.build().sizeInBytes();
         boolean kept = config.get("compression.type").equals("producer");
         // Test the exact limit only without recompression: two compressors may produce different sizes.
-        int limit = kept ? s.anyOf(0, size - 1, size, size) : s.anyOf(0, 10_000, 10_000, Integer.MAX_VALUE);
+        int limit = kept ? s.anyOf(0, size - 1, size, size) : s.anyOf(0, 10_000, 10_000, 16 << 20);
         config.put("max.message.bytes", String.valueOf(limit));
         config.put("max.decompressed.message.bytes", s.mostly("2147483639", "1", "20007", "20008"));
         String topic = s.createTopic("sizes", 1, config);
@@ -94,7 +94,7 @@ final class BatchScenarios {
         String limit = s.anyOf("none", "batch", "records", "segment");
         Map<String, String> config = config(s);
         config.put("compression.type", "producer");
-        config.put("max.message.bytes", "50000000");
+        config.put("max.message.bytes", "16777216");
         config.put("segment.bytes", limit.equals("segment") ? "1048576" : "134217728");
         Draft batch = new Draft(s);
         batch.codec = limit.equals("records") ? CompressionType.ZSTD : CompressionType.NONE;

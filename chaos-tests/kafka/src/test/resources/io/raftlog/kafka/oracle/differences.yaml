@@ -40,10 +40,11 @@
 
 - subject: maximum batch size
   kafka: is `max.message.bytes`, with no limit before compression
-  raftlog: is at most 16 MiB, and 64 MiB before compression, regardless of the setting. A larger batch gets `MESSAGE_TOO_LARGE`. One snappy block, which is the whole batch for librdkafka, has at most 16 MiB before compression, or gets `INVALID_RECORD`
+  raftlog: is at most 16 MiB, and 64 MiB before compression. A larger setting gets `INVALID_CONFIG`, and a larger batch `MESSAGE_TOO_LARGE`. One snappy block, which is the whole batch for librdkafka, has at most 16 MiB before compression, or gets `INVALID_RECORD`
   reason: a batch is one Raft entry, and compaction and raftlog's consumer hold all its records in memory
   matches:
-    - {api: Produce, field: '.*-limit_(batch|records)\b.*\.errorCode', kafka: NONE, raftlog: MESSAGE_TOO_LARGE, diverges: true}
+    - {api: Produce, field: '.*-limit_records\b.*\.errorCode', kafka: NONE, raftlog: MESSAGE_TOO_LARGE, diverges: true}
+    - {api: CreateTopics|(Incremental)?AlterConfigs, request: 'max.message.bytes[^}]*value=\W*2147483647', field: '.*\.errorCode', raftlog: INVALID_CONFIG, diverges: true}
 
 - subject: a batch larger than `segment.bytes`
   kafka: "`RECORD_LIST_TOO_LARGE`"
@@ -223,8 +224,10 @@
 
 - subject: "`unclean.leader.election.enable=true`, unclean elections"
   kafka: can elect a replica that lacks acknowledged records
-  raftlog: accepts but ignores the setting, and rejects the election
+  raftlog: rejects both
   reason: acknowledged records would be lost
+  matches:
+    - {api: CreateTopics|(Incremental)?AlterConfigs, request: '(?i)unclean.leader.election.enable[^}]*value=\W*true', field: '.*\.errorCode', raftlog: INVALID_CONFIG, diverges: true}
 
 - subject: "`flush.*`, `local.retention.*`, `segment.jitter.ms`, …"
   kafka: applies them

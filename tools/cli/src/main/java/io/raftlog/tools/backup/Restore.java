@@ -8,11 +8,13 @@ import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.NodeStatus;
+import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
+import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.GroupOffset;
@@ -200,6 +202,13 @@ public final class Restore {
 
     private NewTopic newTopic(Topic topic, int replicas) {
         Map<String, String> configs = new HashMap<>(topic.configs());
+        // A backup may have values that its cluster stored without effect. Restore the ones that were in effect.
+        configs.remove("unclean.leader.election.enable");
+        configs.computeIfPresent(
+                "max.message.bytes",
+                (key, value) -> TopicConfigs.checkHonoured(Map.of(key, value)).isEmpty()
+                        ? value
+                        : String.valueOf(RecordBatch.MAX_BYTES));
         configs.putAll(options.configs());
         return NewTopic.of(nameOf(topic))
                 .withPartitions(topic.partitions().size())

@@ -141,7 +141,7 @@ class BackupCommandsTest {
 
     @Test
     void largeBatchesInTheTopicsCodecAreRestored() throws IOException {
-        run("topic", "create", "scans", "-p", "1", "-c", "compression.type=lz4", "-c", "max.message.bytes=50000000");
+        run("topic", "create", "scans", "-p", "1", "-c", "compression.type=lz4", "-c", "max.message.bytes=16777216");
         byte[] noise = new byte[7_500_000];
         new Random(1).nextBytes(noise);
         String lines = "a".repeat(5_000_000) + "\n" + Base64.getEncoder().encodeToString(noise) + "\n";

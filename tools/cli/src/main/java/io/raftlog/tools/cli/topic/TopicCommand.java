@@ -46,6 +46,11 @@ import picocli.CommandLine.Parameters;
             ConsumeCommand.class
         })
 public final class TopicCommand {
+/** A warning for each of the given settings that the topic stores only for Kafka's tools. */
+private static List<String> withoutEffect(Topic topic, Map<String, String> set) {
+return set.keySet().stream().filter(key -> !topic.hidesConfigs() && !topic.effectiveConfigs().containsKey(key)).map(key -> key + " is stored, but has no effect; see why:  raftlog config explain " + key).toList(); }
+
+
     @Command(name = "create", description = "Create a topic.")
     static final class Create extends Subcommand {
         @Parameters(paramLabel = "TOPIC", description = "The topic name: " + Names.RULE + ".")
@@ -77,7 +82,7 @@ public final class TopicCommand {
         @Override
         protected ExitCode run() throws Exception {
             NewTopic newTopic = newTopic();
-            Topic created = await(admin().createTopic(newTopic, mode(dryRun)));
+            Topic created = await(admin().createTopic(newTopic, mode(dryRun))); withoutEffect(created, configs).forEach(this::say);
             output().print(
                             created,
                             it -> List.of((dryRun ? "would create " : "created ") + TopicDescriptionView.heading(it)));
@@ -223,7 +228,7 @@ public final class TopicCommand {
                         "name it:  raftlog topic alter " + topic + " -c KEY=VALUE, -p COUNT or -r COUNT");
             }
             TopicChange change = change();
-            Topic changed = await(admin().alterTopic(change, mode(dryRun)));
+            Topic changed = await(admin().alterTopic(change, mode(dryRun))); withoutEffect(changed, set).forEach(this::say);
             output().print(
                             changed,
                             it -> List.of((dryRun ? "would change " : "changed ")
