@@ -61,7 +61,7 @@ final class ClusterReset {
             Await.get(security.removeAcls(acls, ChangeMode.APPLY));
         }
         for (Quota quota : Await.get(security.listQuotas())) {
-            Await.get(security.alterQuota(quota.entity(), OptionalLong.of(0), OptionalLong.of(0), ChangeMode.APPLY));
+            Await.get(security.setQuota(new Quota(quota.entity(), 0, 0), ChangeMode.APPLY));
         }
     }
 

@@ -116,10 +116,15 @@ public final class SecurityProtos {
                 .setEntity(toProto(quota.entity()))
                 .setProducerByteRate(quota.producerByteRate())
                 .setConsumerByteRate(quota.consumerByteRate())
+                .putAllUnenforced(quota.unenforced())
                 .build();
     }
 
     public static Quota fromProto(io.raftlog.protocol.v1.Quota quota) {
-        return new Quota(fromProto(quota.getEntity()), quota.getProducerByteRate(), quota.getConsumerByteRate());
+        return new Quota(
+                fromProto(quota.getEntity()),
+                quota.getProducerByteRate(),
+                quota.getConsumerByteRate(),
+                quota.getUnenforcedMap());
     }
 }

@@ -19,6 +19,7 @@ import io.raftlog.metadata.access.AccessRules;
 import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.Acl;
+import io.raftlog.model.Quota;
 import io.raftlog.model.QuotaEntity;
 import io.raftlog.model.ScramCredential;
 import io.raftlog.model.ScramMechanism;
@@ -35,6 +36,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -240,20 +242,33 @@ public final class SecurityHandler {
         return done.thenApply(last -> null);
     }
 
-    /** Sets limits in bytes per second. An absent rate stays as it is, and 0 removes it. */
+    /** Changes a {@link Quota}. An absent rate stays as it is, and 0 removes it. */
     public CompletableFuture<Void> alterQuota(
-            Caller caller, QuotaEntity entity, OptionalLong produce, OptionalLong consume, boolean dryRun) {
-        var alter = ChangeAccess.AlterQuota.newBuilder().setEntity(SecurityProtos.toProto(entity));
+            Caller caller,
+            QuotaEntity entity,
+            OptionalLong produce,
+            OptionalLong consume,
+            Map<String, Double> unenforced,
+            boolean dryRun) {
+        var alter = ChangeAccess.AlterQuota.newBuilder()
+                .setEntity(SecurityProtos.toProto(entity))
+                .putAllUnenforced(unenforced);
         produce.ifPresent(alter::setProducerByteRate);
         consume.ifPresent(alter::setConsumerByteRate);
         List<String> effects = new ArrayList<>();
         produce.ifPresent(rate -> effects.add(quotaEffect("producer_byte_rate", rate, entity)));
         consume.ifPresent(rate -> effects.add(quotaEffect("consumer_byte_rate", rate, entity)));
+        Quota before = metadata.image().access().quotas().getOrDefault(entity, new Quota(entity, 0, 0));
+        unenforced.forEach((key, rate) -> {
+            if (rate != 0 || before.unenforced().containsKey(key)) {
+                effects.add(quotaEffect(key, rate, entity));
+            }
+        });
         return change(caller, "AlterQuota", ChangeAccess.newBuilder().setAlterQuota(alter), dryRun, effects);
     }
 
-    private static String quotaEffect(String key, long rate, QuotaEntity entity) {
-        return (rate == 0 ? "removed " + key : "set " + key + "=" + rate) + " for " + entity;
+    private static String quotaEffect(String key, Number rate, QuotaEntity entity) {
+        return (rate.doubleValue() == 0 ? "removed " + key : "set " + key + "=" + rate) + " for " + entity;
     }
 
     /**

@@ -13,7 +13,9 @@ import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.ShellCommand;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -215,11 +217,15 @@ public final class AccessDraft {
     private Optional<Refusal> alterQuota(ChangeAccess.AlterQuota change) {
         QuotaEntity entity = SecurityProtos.fromProto(change.getEntity());
         Quota old = quotas.getOrDefault(entity, new Quota(entity, 0, 0));
+        Map<String, Double> unenforced = new HashMap<>(old.unenforced());
+        unenforced.putAll(change.getUnenforcedMap());
+        unenforced.values().removeIf(rate -> rate == 0);
         var quota = new Quota(
                 entity,
                 change.hasProducerByteRate() ? change.getProducerByteRate() : old.producerByteRate(),
-                change.hasConsumerByteRate() ? change.getConsumerByteRate() : old.consumerByteRate());
-        if (quota.producerByteRate() == 0 && quota.consumerByteRate() == 0) {
+                change.hasConsumerByteRate() ? change.getConsumerByteRate() : old.consumerByteRate(),
+                unenforced);
+        if (quota.producerByteRate() == 0 && quota.consumerByteRate() == 0 && unenforced.isEmpty()) {
             quotas.remove(entity);
             unconfirmedQuotas.remove(entity);
         } else {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.model.Acl;
+import io.raftlog.model.Quota;
 import io.raftlog.model.QuotaEntity;
 import io.raftlog.model.ScramCredential;
 import io.raftlog.protocol.ErrorCode;
@@ -73,6 +74,10 @@ public final class AccessRules {
     }
 
     private static Optional<Refusal> check(ChangeAccess.AlterQuota change) {
+        if (!Quota.UNENFORCED_KEYS.containsAll(change.getUnenforcedMap().keySet())
+                || !change.getUnenforcedMap().values().stream().allMatch(rate -> rate >= 0 && Double.isFinite(rate))) {
+            return Optional.of(Refusal.of(ErrorCode.INVALID_REQUEST, "a quota is unknown, negative or not finite"));
+        }
         return change.getProducerByteRate() < 0 || change.getConsumerByteRate() < 0
                 ? Optional.of(Refusal.of(ErrorCode.INVALID_REQUEST, "a byte rate must not be negative"))
                 : check(SecurityProtos.fromProto(change.getEntity()));

@@ -305,6 +305,19 @@ class AclComparisonTest {
             compareAsAdmin(alterQuota("user", "frank", "producer_byte_rate", value));
         }
         compareAsAdmin(alterQuota("user", "frank", "no_such_rate", 1));
+        for (double value : new double[] {0, -1, 0.5, 55}) {
+            AlterClientQuotasRequestData declared = alterQuota("user", "frank", "consumer_byte_rate", 4e6);
+            var entry = declared.entries().get(0);
+            entry.setOps(List.of(
+                    entry.ops().get(0),
+                    new AlterClientQuotasRequestData.OpData()
+                            .setKey("request_percentage")
+                            .setValue(value),
+                    new AlterClientQuotasRequestData.OpData()
+                            .setKey("controller_mutation_rate")
+                            .setValue(value)));
+            compareAsAdmin(declared);
+        }
         AlterClientQuotasRequestData twice = alterQuota("user", "grace", "producer_byte_rate", 1e6);
         compareAsAdmin(twice.setEntries(Collections.nCopies(2, twice.entries().get(0))));
         compareAsAdmin(new DescribeClientQuotasRequestData()

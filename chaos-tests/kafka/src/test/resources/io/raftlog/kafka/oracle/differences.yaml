@@ -322,8 +322,8 @@
 # Security
 
 - subject: quotas
-  kafka: also has `request_percentage`, `controller_mutation_rate` and quotas for IP addresses
-  raftlog: has `producer_byte_rate` and `consumer_byte_rate`, and refuses the others by name
+  kafka: also enforces `request_percentage`, `controller_mutation_rate` and quotas for IP addresses
+  raftlog: enforces `producer_byte_rate` and `consumer_byte_rate`. It stores and lists the other two, and refuses quotas for IP addresses
   reason: each user has a share of a node's [budgets](../design/budgets.md) instead
 
 - subject: an ACL that no request can match

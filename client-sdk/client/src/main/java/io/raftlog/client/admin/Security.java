@@ -89,6 +89,9 @@ public interface Security {
     CompletableFuture<Void> alterQuota(
             QuotaEntity entity, OptionalLong producerByteRate, OptionalLong consumerByteRate, ChangeMode mode);
 
+    /** Replaces the quota of its entity. A quota that sets nothing removes it. */
+    CompletableFuture<Void> setQuota(Quota quota, ChangeMode mode);
+
     /** All quotas, ordered by user and client id. */
     CompletableFuture<List<Quota>> listQuotas();
 

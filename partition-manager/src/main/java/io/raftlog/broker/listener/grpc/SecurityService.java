@@ -188,6 +188,7 @@ final class SecurityService {
                         request.hasConsumerByteRate()
                                 ? OptionalLong.of(request.getConsumerByteRate())
                                 : OptionalLong.empty(),
+                        request.getUnenforcedMap(),
                         request.getDryRun())
                 .thenApply(done -> AlterQuotaResponse.getDefaultInstance());
     }

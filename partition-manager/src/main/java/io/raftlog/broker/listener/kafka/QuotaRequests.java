@@ -107,9 +107,14 @@ final class QuotaRequests {
                                 part(USER, quota.entity().user()),
                                 part(CLIENT_ID, quota.entity().clientId()))
                         .toList())
-                .setValues(Stream.of(
-                                new ValueData().setKey(PRODUCE).setValue((double) quota.producerByteRate()),
-                                new ValueData().setKey(CONSUME).setValue((double) quota.consumerByteRate()))
+                .setValues(Stream.concat(
+                                Stream.of(
+                                        new ValueData().setKey(PRODUCE).setValue((double) quota.producerByteRate()),
+                                        new ValueData().setKey(CONSUME).setValue((double) quota.consumerByteRate())),
+                                quota.unenforced().entrySet().stream()
+                                        .map(rate -> new ValueData()
+                                                .setKey(rate.getKey())
+                                                .setValue(rate.getValue())))
                         .filter(rate -> rate.value() > 0)
                         .toList());
     }
@@ -152,13 +157,15 @@ final class QuotaRequests {
     }
 
     private CompletableFuture<?> alter(Caller caller, AlterClientQuotasRequestData.EntryData entry, boolean dryRun) {
-        Map<String, OptionalLong> rates = rates(entry.ops());
-        return security.alterQuota(
-                caller,
-                entity(entry.entity()),
-                rates.getOrDefault(PRODUCE, OptionalLong.empty()),
-                rates.getOrDefault(CONSUME, OptionalLong.empty()),
-                dryRun);
+        Map<String, Double> rates = rates(entry.ops());
+        OptionalLong produce = byteRate(rates.get(PRODUCE));
+        OptionalLong consume = byteRate(rates.get(CONSUME));
+        rates.keySet().retainAll(Quota.UNENFORCED_KEYS);
+        return security.alterQuota(caller, entity(entry.entity()), produce, consume, rates, dryRun);
+    }
+
+    private static OptionalLong byteRate(@Nullable Double rate) {
+        return rate == null ? OptionalLong.empty() : OptionalLong.of(rate.longValue());
     }
 
     private static QuotaEntity entity(List<AlterClientQuotasRequestData.EntityData> parts) {
@@ -175,22 +182,20 @@ final class QuotaRequests {
     }
 
     /** Returns the new rates by key, with 0 for one that is removed. */
-    private static Map<String, OptionalLong> rates(List<OpData> operations) {
-        Map<String, OptionalLong> rates = new HashMap<>();
+    private static Map<String, Double> rates(List<OpData> operations) {
+        Map<String, Double> rates = new HashMap<>();
         for (OpData operation : operations) {
             String key = operation.key();
             double value = operation.value();
-            if (!operation.remove()) {
-                require(
-                        key.equals(PRODUCE) || key.equals(CONSUME),
-                        "raftlog has the quotas " + PRODUCE + " and " + CONSUME + ", not " + key);
+            if (Quota.UNENFORCED_KEYS.contains(key)) {
+                require(operation.remove() || value > 0, key + " must be above 0");
+            } else if (!operation.remove()) {
+                require(key.equals(PRODUCE) || key.equals(CONSUME), "users and client ids have no quota " + key);
                 require(
                         value > 0 && value <= (double) Long.MAX_VALUE && value == Math.rint(value),
                         key + " must be a whole number above 0");
             }
-            require(
-                    rates.put(key, OptionalLong.of(operation.remove() ? 0 : (long) value)) == null,
-                    key + " is repeated");
+            require(rates.put(key, operation.remove() ? 0 : value) == null, key + " is repeated");
         }
         return rates;
     }

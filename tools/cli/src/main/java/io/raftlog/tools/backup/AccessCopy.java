@@ -19,7 +19,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -190,11 +189,7 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
             if (!existing.contains(quota.entity())) {
                 refusals.run(
                         Names.escaped(quota.entity().toString()),
-                        () -> Workers.await(security.alterQuota(
-                                quota.entity(),
-                                OptionalLong.of(quota.producerByteRate()),
-                                OptionalLong.of(quota.consumerByteRate()),
-                                change)));
+                        () -> Workers.await(security.setQuota(quota, change)));
             }
         }
     }

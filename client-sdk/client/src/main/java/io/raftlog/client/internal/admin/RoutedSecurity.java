@@ -257,6 +257,18 @@ final class RoutedSecurity implements Security {
     }
 
     @Override
+    public CompletableFuture<Void> setQuota(Quota quota, ChangeMode mode) {
+        var request = AlterQuotaRequest.newBuilder()
+                .setEntity(toProto(quota.entity()))
+                .setProducerByteRate(quota.producerByteRate())
+                .setConsumerByteRate(quota.consumerByteRate())
+                .setDryRun(mode == ChangeMode.DRY_RUN);
+        Quota.UNENFORCED_KEYS.forEach(key -> request.putUnenforced(key, 0));
+        request.putAllUnenforced(quota.unenforced());
+        return done(router.change(SecurityGrpc.getAlterQuotaMethod(), request.build()));
+    }
+
+    @Override
     public CompletableFuture<List<Quota>> listQuotas() {
         return decoded(
                 router.change(SecurityGrpc.getListQuotasMethod(), ListQuotasRequest.getDefaultInstance()),

@@ -114,7 +114,7 @@ public final class QuotaCommand {
                             "there is no quota for "
                                     + QuotaView.of(new Quota(entity, 0, 0)).subject(),
                             "list them:  raftlog quota list"));
-            await(admin().security().alterQuota(entity, OptionalLong.of(0), OptionalLong.of(0), mode(dryRun)));
+            await(admin().security().setQuota(new Quota(entity, 0, 0), mode(dryRun)));
             output().print(
                             new Changed(!dryRun, quota),
                             view -> List.of(

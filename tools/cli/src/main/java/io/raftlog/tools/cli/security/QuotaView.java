@@ -1,10 +1,13 @@
 package io.raftlog.tools.cli.security;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftlog.model.Quota;
 import io.raftlog.model.QuotaEntity;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.Table;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +20,8 @@ record QuotaView(
         @Nullable String user,
         @Nullable String clientId,
         @Nullable Long produce,
-        @Nullable Long consume) {
+        @Nullable Long consume,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Double> unenforced) {
     static final String EACH = "*";
 
     static QuotaView of(Quota quota) {
@@ -25,7 +29,8 @@ record QuotaView(
                 name(quota.entity().user()),
                 name(quota.entity().clientId()),
                 quota.producerByteRate() == 0 ? null : quota.producerByteRate(),
-                quota.consumerByteRate() == 0 ? null : quota.consumerByteRate());
+                quota.consumerByteRate() == 0 ? null : quota.consumerByteRate(),
+                quota.unenforced());
     }
 
     static List<QuotaView> of(List<Quota> quotas) {
@@ -40,7 +45,13 @@ record QuotaView(
     static List<String> table(List<QuotaView> quotas) {
         Table table = new Table("USER", "CLIENT ID", "PRODUCE", "CONSUME");
         quotas.forEach(each -> table.row(each.user(), each.clientId(), rate(each.produce()), rate(each.consume())));
-        return quotas.isEmpty() ? List.of() : table.lines();
+        List<String> lines = new ArrayList<>(quotas.isEmpty() ? List.of() : table.lines());
+        for (QuotaView each : quotas) {
+            each.unenforced()
+                    .forEach((key, rate) ->
+                            lines.add("stored, but not enforced: " + key + "=" + rate + " for " + each.subject()));
+        }
+        return lines;
     }
 
     String subject() {
