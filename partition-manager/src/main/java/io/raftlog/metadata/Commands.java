@@ -4,6 +4,7 @@ import io.raftlog.metadata.transaction.PartitionIds;
 import io.raftlog.metadata.v1.AllocateProducerIds;
 import io.raftlog.metadata.v1.AlterGroupConfigs;
 import io.raftlog.metadata.v1.AlterTopic;
+import io.raftlog.metadata.v1.AlterTopicDefaults;
 import io.raftlog.metadata.v1.AppendGroupRecords;
 import io.raftlog.metadata.v1.AssignedNodes;
 import io.raftlog.metadata.v1.Barrier;
@@ -151,6 +152,13 @@ public final class Commands {
     public static Command deleteTopic(UUID topicId) {
         return Command.newBuilder()
                 .setDeleteTopic(DeleteTopic.newBuilder().setTopicId(ByteStrings.of(topicId)))
+                .build();
+    }
+
+    public static Command alterTopicDefaults(Map<String, String> set, Set<String> unset) {
+        return Command.newBuilder()
+                .setAlterTopicDefaults(
+                        AlterTopicDefaults.newBuilder().putAllSetConfigs(set).addAllUnsetConfigs(unset))
                 .build();
     }
 

@@ -101,7 +101,12 @@ public final class MetadataCodec {
                             + ", this version supports level " + Format.NEWEST_LEVEL + ": upgrade this node");
                 }
             }
-            case ALTER_GROUP_CONFIGS, ALLOCATE_PRODUCER_IDS, BARRIER, OPEN_GROUP_LOG, APPEND_GROUP_RECORDS -> {}
+            case ALTER_TOPIC_DEFAULTS,
+                    ALTER_GROUP_CONFIGS,
+                    ALLOCATE_PRODUCER_IDS,
+                    BARRIER,
+                    OPEN_GROUP_LOG,
+                    APPEND_GROUP_RECORDS -> {}
             case COMMAND_NOT_SET -> throw unknownKind();
         }
     }

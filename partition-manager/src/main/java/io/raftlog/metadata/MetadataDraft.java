@@ -154,6 +154,11 @@ final class MetadataDraft {
         version++;
     }
 
+    void setTopicDefaults(Map<String, String> defaults) {
+        topics = topics().withDefaults(defaults);
+        version++;
+    }
+
     void configure(GroupConfigs all) {
         groupConfigs = all;
         version++;

@@ -99,6 +99,11 @@ public final class MetadataImage {
         return topics.byName();
     }
 
+    /** The settings of every topic, existing or new, that does not set them itself (KIP-226). */
+    public Map<String, String> topicDefaults() {
+        return topics.defaults();
+    }
+
     /** The topics with their indexes, from which a draft starts. */
     Topics indexedTopics() {
         return topics;
@@ -205,6 +210,7 @@ public final class MetadataImage {
                 && nodes.equals(that.nodes)
                 && membership.equals(that.membership)
                 && topics().equals(that.topics())
+                && topicDefaults().equals(that.topicDefaults())
                 && deletedTopics.equals(that.deletedTopics)
                 && groupConfigs.equals(that.groupConfigs)
                 && access.equals(that.access)

@@ -54,6 +54,7 @@ final class MetadataSnapshotCodec {
                 .setIndex(snapshot.applied().index())
                 .setVersion(image.version())
                 .setLevel(image.level())
+                .putAllTopicDefaults(new TreeMap<>(image.topicDefaults()))
                 .setNextProducerId(image.nextProducerId())
                 .setMembership(encode(image.membership()));
         image.nodes().values().forEach(node -> builder.addNodes(encode(node)));
@@ -94,9 +95,12 @@ final class MetadataSnapshotCodec {
         }
         var nodes = new TreeMap<Integer, RegisteredNode>();
         snapshot.getNodesList().forEach(node -> nodes.put(node.getNodeId(), decode(node)));
-        Topics topics = Topics.of(snapshot.getTopicsList().stream()
-                .map(MetadataSnapshotCodec::decode)
-                .toList());
+        Map<String, String> defaults = Map.copyOf(snapshot.getTopicDefaultsMap());
+        Topics topics = Topics.of(
+                snapshot.getTopicsList().stream()
+                        .map(topic -> decode(topic, defaults))
+                        .toList(),
+                defaults);
         var groupConfigs = new TreeMap<String, Map<String, String>>();
         snapshot.getGroupConfigsList()
                 .forEach(group -> groupConfigs.put(group.getGroupId(), Map.copyOf(group.getConfigsMap())));
@@ -183,7 +187,7 @@ final class MetadataSnapshotCodec {
         return builder.build();
     }
 
-    private static RegisteredTopic decode(SnapshotTopic topic) {
+    private static RegisteredTopic decode(SnapshotTopic topic, Map<String, String> defaults) {
         return new RegisteredTopic(
                 ByteStrings.uuid(topic.getTopicId()),
                 topic.getName(),
@@ -195,7 +199,8 @@ final class MetadataSnapshotCodec {
                         .toList(),
                 new TreeMap<>(topic.getConfigsMap()),
                 topic.getCreatedAtMs(),
-                topic.getOwner());
+                topic.getOwner(),
+                defaults);
     }
 
     private static SnapshotMembership encode(ClusterMembership membership) {

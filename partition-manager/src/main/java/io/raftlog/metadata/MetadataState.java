@@ -93,6 +93,7 @@ public final class MetadataState {
             case REGISTER_NODE -> new RegistrationRules(draft()).register(command.getRegisterNode());
             case CREATE_TOPIC -> new TopicDecisions(draft()).create(command.getCreateTopic());
             case ALTER_TOPIC -> new TopicDecisions(draft()).alter(command.getAlterTopic());
+            case ALTER_TOPIC_DEFAULTS -> new TopicDecisions(draft()).alterDefaults(command.getAlterTopicDefaults());
             case DELETE_TOPIC ->
                 deleteTopic(ByteStrings.uuid(command.getDeleteTopic().getTopicId()));
             case ALTER_GROUP_CONFIGS -> alterGroupConfigs(command.getAlterGroupConfigs());

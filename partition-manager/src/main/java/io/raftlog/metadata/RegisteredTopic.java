@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  * @param partitions by partition number
  * @param configs only the values set for this topic
  * @param owner the principal whose {@link UserShare} the replicas count for, or {@link UserShare#NO_OWNER}
+ * @param defaults the {@linkplain MetadataImage#topicDefaults defaults of the cluster}, which all topics share
  */
 public record RegisteredTopic(
         UUID id,
@@ -32,10 +33,12 @@ public record RegisteredTopic(
         List<PartitionAssignment> partitions,
         SortedMap<String, String> configs,
         long createdAtMs,
-        String owner) {
+        String owner,
+        Map<String, String> defaults) {
     public RegisteredTopic {
         partitions = List.copyOf(partitions);
         configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
+        defaults = Map.copyOf(defaults);
     }
 
     public PartitionId partitionId(int partition) {
@@ -59,14 +62,14 @@ public record RegisteredTopic(
         return nodes;
     }
 
-    /** The topic's configs including defaults. {@code nodeDefaults} override the built-in ones. */
+    /** The topic's configs including defaults: the cluster's, then {@code nodeDefaults}, then the built-in ones. */
     public SortedMap<String, String> effectiveConfigs(Map<String, String> nodeDefaults) {
-        return TopicConfigs.effective(configs, replicationFactor, nodeDefaults);
+        return TopicConfigs.effective(inherited(), replicationFactor, nodeDefaults);
     }
 
     /** The largest batch that the topic accepts, in bytes. */
     public int maxMessageBytes() {
-        return Math.min(BatchConfigs.maxMessageBytes(configs), RecordBatch.MAX_BYTES);
+        return Math.min(BatchConfigs.maxMessageBytes(inherited()), RecordBatch.MAX_BYTES);
     }
 
     /**
@@ -76,33 +79,42 @@ public record RegisteredTopic(
      * @param latestMs the upper bound of the current time
      */
     public BatchRules batchRules(long earliestMs, long latestMs) {
-        TimestampLimits limits = TopicConfigs.timestampLimits(configs);
+        Map<String, String> all = inherited();
+        TimestampLimits limits = TopicConfigs.timestampLimits(all);
         return new BatchRules(
                 maxMessageBytes(),
-                BatchConfigs.maxDecompressedMessageBytes(configs),
+                BatchConfigs.maxDecompressedMessageBytes(all),
                 isCompacted(),
-                TopicConfigs.hasLogAppendTime(configs),
+                TopicConfigs.hasLogAppendTime(all),
                 timestamp -> limits.check(name, timestamp, earliestMs, latestMs),
-                BatchConfigs.compression(configs));
+                BatchConfigs.compression(all));
     }
 
     /** Whether old segments are deleted by age or size. */
     public boolean hasRetention() {
-        return TopicConfigs.hasRetention(configs);
+        return TopicConfigs.hasRetention(inherited());
     }
 
     /** Whether the topic is compacted by key, so that every record needs a key. */
     public boolean isCompacted() {
-        return TopicConfigs.isCompacted(configs);
+        return TopicConfigs.isCompacted(inherited());
     }
 
     /** Whether its {@code cleanup.policy} is {@code compact} without {@code delete}. */
     public boolean isOnlyCompacted() {
-        return isCompacted() && !TopicConfigs.hasRetention(configs);
+        return isCompacted() && !TopicConfigs.hasRetention(inherited());
+    }
+
+    private Map<String, String> inherited() {
+        return TopicConfigs.inherit(configs, defaults);
+    }
+
+    RegisteredTopic withDefaults(Map<String, String> newDefaults) {
+        return new RegisteredTopic(id, name, replicationFactor, partitions, configs, createdAtMs, owner, newDefaults);
     }
 
     RegisteredTopic withConfigs(SortedMap<String, String> newConfigs) {
-        return new RegisteredTopic(id, name, replicationFactor, partitions, newConfigs, createdAtMs, owner);
+        return new RegisteredTopic(id, name, replicationFactor, partitions, newConfigs, createdAtMs, owner, defaults);
     }
 
     /** @param changed the new replicas, by partition number */
@@ -123,6 +135,6 @@ public record RegisteredTopic(
                 .mapToInt(PartitionAssignment::replicationFactor)
                 .min()
                 .orElseThrow();
-        return new RegisteredTopic(id, name, lowest, all, configs, createdAtMs, newOwner);
+        return new RegisteredTopic(id, name, lowest, all, configs, createdAtMs, newOwner, defaults);
     }
 }

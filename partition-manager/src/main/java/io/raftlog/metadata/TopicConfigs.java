@@ -1,13 +1,14 @@
 package io.raftlog.metadata;
 
-import io.raftlog.record.RecordBatch;
 import static org.apache.kafka.common.config.ConfigDef.Range.atLeast;
 import static org.apache.kafka.common.config.ConfigDef.Range.between;
 
 import io.raftlog.model.Racks;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.record.RecordBatch;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -188,15 +189,27 @@ public final class TopicConfigs {
      * Refuses values that pass {@link #check}, but would promise what raftlog does not do. The proposer calls it, so
      * that the outcome of a stored command does not depend on the limits of a build.
      */
-public static Optional<Refusal> checkHonoured(Map<String, String> set) {
-if (check(set, 1).isPresent()) { return Optional.empty(); }
-if (BatchConfigs.maxMessageBytes(set) > RecordBatch.MAX_BYTES) {
-return Optional.of(new Refusal(ErrorCode.INVALID_CONFIG, TopicConfig.MAX_MESSAGE_BYTES_CONFIG + " " + BatchConfigs.maxMessageBytes(set) + " cannot be honoured: a batch has at most " + (RecordBatch.MAX_BYTES >> 20) + " MiB", "set it to " + RecordBatch.MAX_BYTES + " or less")); }
-String unclean = TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG;
-return Boolean.parseBoolean(set.getOrDefault(unclean, "").trim()) ? Optional.of(new Refusal(ErrorCode.INVALID_CONFIG, unclean + " cannot be honoured: a replica that lacks acknowledged records never leads", "leave it out; after the loss of a majority:  raftlog cluster recover")) : Optional.empty();
-}
+    public static Optional<Refusal> checkHonoured(Map<String, String> set) {
+        if (check(set, 1).isPresent()) {
+            return Optional.empty();
+        }
+        if (BatchConfigs.maxMessageBytes(set) > RecordBatch.MAX_BYTES) {
+            return Optional.of(new Refusal(
+                    ErrorCode.INVALID_CONFIG,
+                    TopicConfig.MAX_MESSAGE_BYTES_CONFIG + " " + BatchConfigs.maxMessageBytes(set)
+                            + " cannot be honoured: a batch has at most " + (RecordBatch.MAX_BYTES >> 20) + " MiB",
+                    "set it to " + RecordBatch.MAX_BYTES + " or less"));
+        }
+        String unclean = TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG;
+        return Boolean.parseBoolean(set.getOrDefault(unclean, "").trim())
+                ? Optional.of(new Refusal(
+                        ErrorCode.INVALID_CONFIG,
+                        unclean + " cannot be honoured: a replica that lacks acknowledged records never leads",
+                        "leave it out; after the loss of a majority:  raftlog cluster recover"))
+                : Optional.empty();
+    }
 
-private static Optional<Refusal> checkSize(String key, String value) {
+    private static Optional<Refusal> checkSize(String key, String value) {
         if (LONG_WHITESPACE.matcher(value.trim()).find()) {
             return Optional.of(new Refusal(
                     ErrorCode.INVALID_CONFIG,
@@ -283,6 +296,16 @@ private static Optional<Refusal> checkSize(String key, String value) {
     private static List<?> cleanupPolicies(Map<String, String> configs) {
         String key = TopicConfig.CLEANUP_POLICY_CONFIG;
         return (List<?>) ConfigDef.parseType(key, configs.getOrDefault(key, DELETE), ConfigDef.Type.LIST);
+    }
+
+    /** A topic's own settings, and the cluster's defaults for the other keys. */
+    public static Map<String, String> inherit(Map<String, String> set, Map<String, String> defaults) {
+        if (set.isEmpty() || defaults.isEmpty()) {
+            return set.isEmpty() ? defaults : set;
+        }
+        Map<String, String> all = new HashMap<>(defaults);
+        all.putAll(set);
+        return all;
     }
 
     /** Parses a topic's settings into typed values, including the defaults. */

@@ -2,6 +2,7 @@ package io.raftlog.metadata;
 
 import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.v1.AlterTopic;
+import io.raftlog.metadata.v1.AlterTopicDefaults;
 import io.raftlog.metadata.v1.AssignedNodes;
 import io.raftlog.metadata.v1.CreateTopic;
 import io.raftlog.model.PartitionId;
@@ -10,6 +11,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.ShellCommand;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -21,6 +23,9 @@ import java.util.UUID;
  * <p>An instance handles a single command.
  */
 final class TopicDecisions {
+    /** A {@code min.insync.replicas} that three replicas guarantee is valid for one and for five too. */
+    private static final int USUAL_REPLICATION_FACTOR = 3;
+
     private final MetadataDraft draft;
 
     TopicDecisions(MetadataDraft draft) {
@@ -41,7 +46,7 @@ final class TopicDecisions {
         Optional<Refusal> refusal = TopicRules.checkNewName(command.getName(), draft.before())
                 .or(() -> checkNewPartitions(
                         command.getPartitions(), command.getReplicationFactor(), nodeIds(command.getAssignmentsList())))
-                .or(() -> TopicConfigs.check(command.getConfigsMap(), command.getReplicationFactor()));
+                .or(() -> checkConfigs(command.getConfigsMap(), command.getReplicationFactor()));
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
         }
@@ -60,7 +65,8 @@ final class TopicDecisions {
                 placed,
                 new TreeMap<>(command.getConfigsMap()),
                 command.getCreatedAtMs(),
-                command.getOwner()));
+                command.getOwner(),
+                draft.before().topicDefaults()));
         return draft.done();
     }
 
@@ -75,7 +81,7 @@ final class TopicDecisions {
         command.getUnsetConfigsList().forEach(configs::remove);
         int partitions = command.getPartitions() == 0 ? topic.partitions().size() : command.getPartitions();
         Optional<Refusal> refusal = checkUnset(command)
-                .or(() -> TopicConfigs.check(configs, replicationFactor(topic)))
+                .or(() -> checkConfigs(configs, replicationFactor(topic)))
                 .or(() -> checkMorePartitions(topic, partitions, command));
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
@@ -105,6 +111,36 @@ final class TopicDecisions {
             draft.addPartitions(topic.id(), added, owner);
         }
         return draft.done();
+    }
+
+    /** The defaults must be valid for a new topic, and together with the settings of each existing one. */
+    Decision alterDefaults(AlterTopicDefaults command) {
+        var defaults = new TreeMap<>(draft.before().topicDefaults());
+        defaults.putAll(command.getSetConfigsMap());
+        command.getUnsetConfigsList().forEach(defaults::remove);
+        Optional<Refusal> refusal = TopicConfigs.check(defaults, USUAL_REPLICATION_FACTOR)
+                .or(() -> draft.before().topics().values().stream()
+                        .flatMap(topic -> conflict(topic, defaults).stream())
+                        .findFirst());
+        if (refusal.isPresent()) {
+            return draft.refused(refusal.get());
+        }
+        if (!defaults.equals(draft.before().topicDefaults())) {
+            draft.setTopicDefaults(defaults);
+        }
+        return draft.done();
+    }
+
+    private static Optional<Refusal> conflict(RegisteredTopic topic, Map<String, String> defaults) {
+        return TopicConfigs.check(TopicConfigs.inherit(topic.configs(), defaults), topic.replicationFactor())
+                .map(refusal -> new Refusal(
+                        refusal.code(),
+                        "in topic \"" + topic.name() + "\", " + refusal.message(),
+                        "change that topic first: " + ShellCommand.of("topic describe", topic.name())));
+    }
+
+    private Optional<Refusal> checkConfigs(Map<String, String> configs, int replicationFactor) {
+        return TopicConfigs.check(TopicConfigs.inherit(configs, draft.before().topicDefaults()), replicationFactor);
     }
 
     Decision delete(UUID topicId) {

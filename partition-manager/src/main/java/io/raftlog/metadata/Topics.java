@@ -19,7 +19,7 @@ import org.pcollections.TreePMap;
  * <p>Immutable.
  */
 final class Topics {
-    static final Topics NONE = of(List.of());
+    static final Topics NONE = of(List.of(), Map.of());
 
     /** @param leaders the number of partitions for which the node is the preferred leader */
     record Load(int replicas, int leaders) {
@@ -36,11 +36,15 @@ final class Topics {
     /** The part of {@link #loads} of each owner that has a topic. */
     private final TreePMap<String, Map<Integer, Load>> ownerLoads;
 
+    private final Map<String, String> defaults;
+
     private Topics(
             TreePMap<String, RegisteredTopic> byName,
             TreePMap<UUID, RegisteredTopic> byId,
             Map<Integer, Load> loads,
-            TreePMap<String, Map<Integer, Load>> ownerLoads) {
+            TreePMap<String, Map<Integer, Load>> ownerLoads,
+            Map<String, String> defaults) {
+        this.defaults = defaults;
         this.ownerLoads = ownerLoads;
         this.byName = byName;
         this.byId = byId;
@@ -48,7 +52,7 @@ final class Topics {
     }
 
     /** Throws {@link IllegalArgumentException} if two topics have the same name or id. */
-    static Topics of(Collection<RegisteredTopic> topics) {
+    static Topics of(Collection<RegisteredTopic> topics, Map<String, String> defaults) {
         SortedMap<String, RegisteredTopic> byName = new TreeMap<>();
         SortedMap<UUID, RegisteredTopic> byId = new TreeMap<>();
         Map<Integer, Load> loads = new HashMap<>();
@@ -60,11 +64,25 @@ final class Topics {
             topic.partitions().forEach(partition -> count(loads, partition, 1));
             ownerLoads = countForOwner(ownerLoads, topic, 1);
         }
-        return new Topics(TreePMap.fromSortedMap(byName), TreePMap.fromSortedMap(byId), loads, ownerLoads);
+        return new Topics(TreePMap.fromSortedMap(byName), TreePMap.fromSortedMap(byId), loads, ownerLoads, defaults);
     }
 
     SortedMap<String, RegisteredTopic> byName() {
         return byName;
+    }
+
+    Map<String, String> defaults() {
+        return defaults;
+    }
+
+    /** Unlike the other changes, this one copies every topic. */
+    Topics withDefaults(Map<String, String> changed) {
+        Map<String, String> shared = Map.copyOf(changed);
+        return of(
+                byName.values().stream()
+                        .map(topic -> topic.withDefaults(shared))
+                        .toList(),
+                shared);
     }
 
     Optional<RegisteredTopic> find(UUID id) {
@@ -111,14 +129,19 @@ final class Topics {
                 byName.plus(topic.name(), topic),
                 byId.plus(topic.id(), topic),
                 changed,
-                countForOwner(others, topic, 1));
+                countForOwner(others, topic, 1),
+                defaults);
     }
 
     Topics without(RegisteredTopic topic) {
         Map<Integer, Load> changed = new HashMap<>(loads);
         topic.partitions().forEach(partition -> count(changed, partition, -1));
         return new Topics(
-                byName.minus(topic.name()), byId.minus(topic.id()), changed, countForOwner(ownerLoads, topic, -1));
+                byName.minus(topic.name()),
+                byId.minus(topic.id()),
+                changed,
+                countForOwner(ownerLoads, topic, -1),
+                defaults);
     }
 
     private static TreePMap<String, Map<Integer, Load>> countForOwner(

@@ -111,6 +111,8 @@ class GrpcPermissionsTest {
             GetGroupLag | |
             GetGroupHistory | group_id: "idle" | describe group idle
             ListGroups | |
+            AlterTopicDefaults | unset_configs: "retention.ms" | alter-configs cluster
+            GetTopicDefaults | | describe-configs cluster
             SetGroupConfigs | group {group_id: "idle" configs {key: "consumer.session.timeout.ms" value: "50000"}} | alter-configs group idle
             ListGroupConfigs | |
             DeleteGroup | group_id: "idle" | delete group idle

@@ -445,31 +445,93 @@ class KafkaClientsTest {
     }
 
     @Test
-void aRecordBeyondTheLargestRequestFailsAlone() throws Exception {
-try (Admin admin = kafka.admin(1)) { get(admin.createTopics(List.of(new NewTopic("alone", 1, (short) 3))).all()); }
-nodes.awaitStable();
-Map<String, Object> large = Map.of("max.request.size", 50 << 20, "buffer.memory", 64 << 20);
-try (var producer = new KafkaProducer<>(kafka.settings(1, large), new ByteArraySerializer(), new ByteArraySerializer())) {
-var huge = producer.send(new ProducerRecord<>("alone", new byte[40_000_000]));
-var small = IntStream.range(0, 20).mapToObj(i -> producer.send(new ProducerRecord<>("alone", new byte[200]))).toList();
+    void aRecordBeyondTheLargestRequestFailsAlone() throws Exception {
+        try (Admin admin = kafka.admin(1)) {
+            get(admin.createTopics(List.of(new NewTopic("alone", 1, (short) 3))).all());
+        }
+        nodes.awaitStable();
+        Map<String, Object> large = Map.of("max.request.size", 50 << 20, "buffer.memory", 64 << 20);
+        try (var producer =
+                new KafkaProducer<>(kafka.settings(1, large), new ByteArraySerializer(), new ByteArraySerializer())) {
+            var huge = producer.send(new ProducerRecord<>("alone", new byte[40_000_000]));
+            var small = IntStream.range(0, 20)
+                    .mapToObj(i -> producer.send(new ProducerRecord<>("alone", new byte[200])))
+                    .toList();
 
-assertThatThrownBy(() -> get(huge)).hasCauseInstanceOf(RecordTooLargeException.class);
-for (int i = 0; i < small.size(); i++) { assertThat(get(small.get(i)).offset()).isEqualTo(i); }
-}}
+            assertThatThrownBy(() -> get(huge)).hasCauseInstanceOf(RecordTooLargeException.class);
+            for (int i = 0; i < small.size(); i++) {
+                assertThat(get(small.get(i)).offset()).isEqualTo(i);
+            }
+        }
+    }
 
-@Test
-void aSettingThatCannotBeHonouredIsRefused() throws Exception {
-var topic = new ConfigResource(ConfigResource.Type.TOPIC, "honoured");
-try (Admin admin = kafka.admin(1)) { get(admin.createTopics(List.of(new NewTopic("honoured", 1, (short) 3))).all());
+    @Test
+    void aSettingThatCannotBeHonouredIsRefused() throws Exception {
+        var topic = new ConfigResource(ConfigResource.Type.TOPIC, "honoured");
+        try (Admin admin = kafka.admin(1)) {
+            get(admin.createTopics(List.of(new NewTopic("honoured", 1, (short) 3)))
+                    .all());
 
-Map.of("max.message.bytes", "50000000", "unclean.leader.election.enable", " TRUE").forEach((key, value) -> {
-var created = admin.createTopics(List.of(new NewTopic("refused", 1, (short) 3).configs(Map.of(key, value))));
-var altered = admin.incrementalAlterConfigs(Map.of(topic, List.of(alter(key, value, AlterConfigOp.OpType.SET))));
-for (var result : List.of(created.all(), altered.all())) {
-assertThatThrownBy(() -> get(result)).hasCauseInstanceOf(InvalidConfigurationException.class).hasMessageContainingAll(key, "cannot be honoured"); }
-}); }}
+            Map.of("max.message.bytes", "50000000", "unclean.leader.election.enable", " TRUE")
+                    .forEach((key, value) -> {
+                        var created = admin.createTopics(
+                                List.of(new NewTopic("refused", 1, (short) 3).configs(Map.of(key, value))));
+                        var altered = admin.incrementalAlterConfigs(
+                                Map.of(topic, List.of(alter(key, value, AlterConfigOp.OpType.SET))));
+                        for (var result : List.of(created.all(), altered.all())) {
+                            assertThatThrownBy(() -> get(result))
+                                    .hasCauseInstanceOf(InvalidConfigurationException.class)
+                                    .hasMessageContainingAll(key, "cannot be honoured");
+                        }
+                    });
+        }
+    }
 
-@Test
+    @Test
+    void clusterDefaultsHoldForEveryTopicThatDoesNotSetItsOwn() throws Exception {
+        var cluster = new ConfigResource(ConfigResource.Type.BROKER, "");
+        var topic = new ConfigResource(ConfigResource.Type.TOPIC, "inheriting");
+        try (Admin admin = kafka.admin(1);
+                var producer = new KafkaProducer<>(
+                        kafka.settings(1, Map.of()), new ByteArraySerializer(), new ByteArraySerializer())) {
+            get(admin.createTopics(List.of(
+                            new NewTopic("inheriting", 1, (short) 3),
+                            new NewTopic("overriding", 1, (short) 3).configs(Map.of("max.message.bytes", "9000"))))
+                    .all());
+            try {
+                get(admin.incrementalAlterConfigs(Map.of(
+                                cluster,
+                                List.of(
+                                        alter("log.retention.ms", "-1", AlterConfigOp.OpType.SET),
+                                        alter("message.max.bytes", "1000", AlterConfigOp.OpType.SET))))
+                        .all());
+                nodes.awaitStable();
+
+                Map<ConfigResource, Config> shown =
+                        get(admin.describeConfigs(List.of(topic, cluster)).all());
+                assertThat(of(shown, cluster).entries())
+                        .extracting(entry -> entry.name() + "=" + entry.value())
+                        .containsExactlyInAnyOrder("log.retention.ms=-1", "message.max.bytes=1000");
+                assertThat(of(shown, topic).get("retention.ms").value()).isEqualTo("-1");
+                assertThat(of(shown, topic).get("retention.ms").source())
+                        .isEqualTo(ConfigEntry.ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG);
+                get(producer.send(new ProducerRecord<>("overriding", new byte[2_000])));
+                assertThatThrownBy(() -> get(producer.send(new ProducerRecord<>("inheriting", new byte[2_000]))))
+                        .hasCauseInstanceOf(RecordTooLargeException.class);
+            } finally {
+                get(admin.incrementalAlterConfigs(Map.of(
+                                cluster,
+                                List.of(
+                                        alter("log.retention.ms", "", AlterConfigOp.OpType.DELETE),
+                                        alter("message.max.bytes", "", AlterConfigOp.OpType.DELETE))))
+                        .all());
+                nodes.awaitStable();
+            }
+            get(producer.send(new ProducerRecord<>("inheriting", new byte[2_000])));
+        }
+    }
+
+    @Test
     void logAppendTimeReplacesTheProducersTimestamp() throws Exception {
         try (Admin admin = kafka.admin(1)) {
             get(admin.createTopics(List.of(new NewTopic("stamped", 1, (short) 3)

@@ -147,6 +147,9 @@ class GoldenMetadataTest {
                 Commands.alterTopic(
                         PARTITION.topicId(), Map.of("segment.ms", "1000"), Set.of("retention.ms"), 9, true, List.of()));
         commands.put("delete-topic", Commands.deleteTopic(PARTITION.topicId()));
+        commands.put(
+                "alter-topic-defaults",
+                Commands.alterTopicDefaults(Map.of("retention.ms", "-1"), Set.of("segment.ms")));
         commands.put("alter-group-configs", Commands.alterGroupConfigs("g", Map.of("a", "1"), Set.of("b"), 9));
         commands.put("allocate-producer-ids", Commands.allocateProducerIds(2, 1_000));
         commands.put("barrier", Commands.barrier());

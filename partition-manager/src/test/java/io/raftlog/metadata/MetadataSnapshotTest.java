@@ -59,6 +59,7 @@ class MetadataSnapshotTest {
         RegisteredTopic gone = metadata.create("gone", 1, 1);
         metadata.accept(Commands.alterTopic(
                 metadata.topic("orders").id(), Map.of("max.message.bytes", "2048"), Set.of(), 0, false, List.of()));
+        metadata.accept(Commands.alterTopicDefaults(Map.of("retention.ms", "-1"), Set.of()));
         metadata.accept(Commands.deleteTopic(gone.id()));
         metadata.accept(Commands.allocateProducerIds(2, 1_000));
         metadata.accept(Commands.registerNode(

@@ -234,6 +234,31 @@ class MetadataStateTest {
     }
 
     @Test
+    void oldAndNewTopicsInheritTheDefaults() {
+        metadata.nodes(1);
+        metadata.create("old", 1, 1);
+
+        metadata.accept(Commands.alterTopicDefaults(Map.of("cleanup.policy", "compact"), Set.of()));
+
+        assertThat(List.of(metadata.topic("old"), metadata.create("new", 1, 1)))
+                .allMatch(topic -> topic.isOnlyCompacted() && topic.configs().isEmpty());
+        metadata.accept(Commands.alterTopicDefaults(Map.of(), Set.of("cleanup.policy")));
+        assertThat(metadata.topic("new").isCompacted()).isFalse();
+    }
+
+    @Test
+    void aDefaultThatContradictsATopicIsRefused() {
+        metadata.nodes(1);
+        RegisteredTopic orders = metadata.create("orders", 1, 1);
+        metadata.accept(
+                Commands.alterTopic(orders.id(), Map.of("max.compaction.lag.ms", "5"), Set.of(), 0, false, List.of()));
+
+        assertThat(metadata.refuse(Commands.alterTopicDefaults(Map.of("min.compaction.lag.ms", "9"), Set.of()))
+                        .message())
+                .contains("orders", "min.compaction.lag.ms");
+    }
+
+    @Test
     void configsAreSetAndUnset() {
         metadata.nodes(1);
         RegisteredTopic orders = metadata.create("orders", 1, 1);

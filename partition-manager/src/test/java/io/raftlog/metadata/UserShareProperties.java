@@ -93,7 +93,7 @@ class UserShareProperties {
 
         MetadataImage image = cluster.state.image();
         for (Topics topics :
-                List.of(image.indexedTopics(), Topics.of(image.topics().values()))) {
+                List.of(image.indexedTopics(), Topics.of(image.topics().values(), image.topicDefaults()))) {
             for (String owner : owners.subList(1, 3)) {
                 for (int nodeId : image.nodes().keySet()) {
                     long replicas = image.topics().values().stream()

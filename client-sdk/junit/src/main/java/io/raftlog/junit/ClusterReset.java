@@ -14,15 +14,15 @@ import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Deletes every topic, consumer group, user, ACL and quota of a healthy cluster.
+ * Deletes every topic, topic default, consumer group, user, ACL and quota of a healthy cluster.
  *
  * <p>The list of topics comes from one node's copy of the metadata, which may lack a topic that was just created. The
  * deletion is therefore repeated until no node hosts a replica.
@@ -46,6 +46,10 @@ final class ClusterReset {
         // member of its group.
         awaitEmpty(LEAVE_TIMEOUT, this::groups);
         awaitEmpty(DELETE_TIMEOUT, () -> groups().or(this::topics).or(this::replicas));
+        Set<String> defaults = Await.get(admin.topicDefaults()).keySet();
+        if (!defaults.isEmpty()) {
+            Await.get(admin.alterTopicDefaults(Map.of(), defaults, ChangeMode.APPLY));
+        }
         resetSecurity(admin.security());
     }
 

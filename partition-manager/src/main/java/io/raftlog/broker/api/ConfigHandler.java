@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.config.GroupSettings;
+import io.raftlog.broker.config.TopicDefaultKeys;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
@@ -12,10 +13,12 @@ import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.AlterTopicDefaultsRequest;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.ListGroupConfigsResponse;
 import io.raftlog.protocol.v1.SetGroupConfigsRequest;
 import io.raftlog.protocol.v1.SetGroupConfigsResponse;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -89,6 +92,44 @@ public final class ConfigHandler {
                 .addAllUnsetConfigs(delta.unset())
                 .setDryRun(validateOnly)
                 .build();
+    }
+
+    /** The cluster's defaults for topics, including every change acknowledged before this call. */
+    public CompletableFuture<Map<String, String>> topicDefaults() {
+        return metadata.freshImage().thenApply(MetadataImage::topicDefaults);
+    }
+
+    /** Changes the cluster's defaults for topics, and returns all of them. */
+    public CompletableFuture<Map<String, String>> alterTopicDefaults(Caller caller, AlterTopicDefaultsRequest request) {
+        List<ConfigChange.Operation> operations = new ArrayList<>();
+        request.getSetConfigsMap()
+                .forEach((key, value) ->
+                        operations.add(new ConfigChange.Operation(ConfigChange.OpType.SET, key, value)));
+        request.getUnsetConfigsList()
+                .forEach(key -> operations.add(new ConfigChange.Operation(ConfigChange.OpType.DELETE, key, null)));
+        return alterTopicDefaults(caller, new ConfigChange(operations, false), request.getDryRun());
+    }
+
+    /** @param change has keys for which {@link TopicDefaultKeys#topicKey} is present, or is refused */
+    public CompletableFuture<Map<String, String>> alterTopicDefaults(
+            Caller caller, ConfigChange change, boolean validateOnly) {
+        RequestException.throwIfPresent(api.notReady(caller));
+        var ofTopics = new ConfigChange(
+                change.operations().stream()
+                        .map(each -> new ConfigChange.Operation(
+                                each.type(),
+                                TopicDefaultKeys.topicKey(each.key())
+                                        .orElseThrow(() -> new RequestException(TopicDefaultKeys.refusal(each.key()))),
+                                each.value()))
+                        .toList(),
+                change.replacesAll());
+        return topicDefaults()
+                .thenCompose(before -> {
+                    ConfigChange.Delta delta = ofTopics.delta(before, TOPIC_DEFINITIONS);
+                    RequestException.throwIfPresent(TopicConfigs.checkHonoured(delta.set()));
+                    return metadata.change(Commands.alterTopicDefaults(delta.set(), delta.unset()), validateOnly);
+                })
+                .thenApply(MetadataImage::topicDefaults);
     }
 
     /** Refuses a request that describes the settings of too many groups. */

@@ -22,7 +22,7 @@ public final class RequestMetadata {
     }
 
     /** Returns an image that includes every change committed before the request arrived. */
-    synchronized CompletableFuture<MetadataImage> freshImage() {
+    public synchronized CompletableFuture<MetadataImage> freshImage() {
         if (barrier == null) {
             barrier = metadata.freshImage();
         }

@@ -101,9 +101,11 @@ final class ConfigSource {
             List<String> close = DidYouMean.closest(key, known);
             throw broken(
                     setting.place() + ": unknown configuration key " + key,
-                    close.isEmpty()
-                            ? "see the keys: raftlog config list"
-                            : "did you mean " + String.join(" or ", close));
+                    TopicDefaultKeys.command(key)
+                            .orElse(
+                                    close.isEmpty()
+                                            ? "see the keys: raftlog config list"
+                                            : "did you mean " + String.join(" or ", close)));
         }
         settings.put(key, setting);
     }

@@ -53,6 +53,6 @@ class LogPoliciesTest {
     }
 
     private static RegisteredTopic topic(Map<String, String> configs) {
-        return new RegisteredTopic(UUID.randomUUID(), "t", 1, List.of(), new TreeMap<>(configs), 0, "");
+        return new RegisteredTopic(UUID.randomUUID(), "t", 1, List.of(), new TreeMap<>(configs), 0, "", Map.of());
     }
 }

@@ -136,6 +136,33 @@ final class ConfigScenarios {
         }
     }
 
+    /** Sets a cluster-wide default and deletes it again. Its value deletes no record of another run. */
+    static void topicDefaults(Session s) {
+        String topic = s.createTopic("a", 1, s.oneIn(3) ? Map.of("retention.ms", "9000000") : Map.of());
+        for (OpType type : List.of(OpType.SET, OpType.DELETE)) {
+            var cluster = new AlterConfigsResource().setResourceType(BROKER).setResourceName("");
+            cluster.configs()
+                    .add(new AlterableConfig()
+                            .setName("log.retention.ms")
+                            .setValue("-1")
+                            .setConfigOperation(type.id()));
+            var request = new IncrementalAlterConfigsRequestData();
+            request.resources().add(cluster);
+            s.send(request);
+            s.send(new DescribeConfigsRequestData()
+                    .setIncludeSynonyms(true)
+                    .setResources(List.of(
+                            new DescribeConfigsResource()
+                                    .setResourceType(TOPIC)
+                                    .setResourceName(topic)
+                                    .setConfigurationKeys(List.of("retention.ms")),
+                            new DescribeConfigsResource()
+                                    .setResourceType(BROKER)
+                                    .setResourceName("")
+                                    .setConfigurationKeys(List.of("log.retention.ms")))));
+        }
+    }
+
     private static byte type(Session s) {
         return s.mostly(s.anyOf(BROKER, LOGGER), CLIENT_METRICS, (byte) 99);
     }

@@ -25,6 +25,7 @@ enum Scenario {
     DESCRIBE_TOPICS(10, TopicScenarios::describeTopics),
     TOPIC_SETTINGS(10, ConfigScenarios::topicSettings),
     OTHER_SETTINGS(5, ConfigScenarios::otherSettings),
+    TOPIC_DEFAULTS(2, ConfigScenarios::topicDefaults),
     CLUSTER(5, ClusterScenarios::cluster),
     REPLICAS(5, ClusterScenarios::replicas),
     ABSENT_FEATURES(5, AbsentFeatureScenarios::all),

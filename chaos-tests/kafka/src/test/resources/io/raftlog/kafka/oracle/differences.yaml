@@ -243,12 +243,12 @@
 
 - subject: broker settings
   kafka: has about 340, many of them dynamic
-  raftlog: reports the node's own settings, and Kafka's where they apply. All are read-only, except log levels
+  raftlog: reports the node's own settings, and Kafka's where they apply. The cluster-wide defaults for topic settings and the log levels are dynamic, and the others are read-only
   reason: a node's settings are in its configuration file
   matches:
     - {api: DescribeConfigs, request: 'resourceType=4,', field: 'results\[1(#\d)?].configs\[[^]]*].(readOnly|configSource)'}
     - {api: DescribeConfigs, request: 'resourceType=8,', field: 'results\[1(#\d)?].configs\[root].value'}
-    - {api: IncrementalAlterConfigs, request: 'resourceType=(4|16),', field: 'responses\[[^]]*].errorCode', raftlog: INVALID_REQUEST}
+    - {api: IncrementalAlterConfigs, request: 'resourceType=(4|16),(?!.*log.retention.ms)', field: 'responses\[[^]]*].errorCode', raftlog: INVALID_REQUEST}
 
 - subject: "`--throttle` of `kafka-reassign-partitions`"
   kafka: limits one reassignment

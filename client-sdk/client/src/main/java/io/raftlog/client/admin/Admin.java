@@ -5,6 +5,8 @@ import io.raftlog.client.error.RefusedException;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.TopicPartition;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -25,6 +27,17 @@ public interface Admin {
     }
 
     CompletableFuture<Topic> alterTopic(TopicChange change, ChangeMode mode);
+
+    /** The cluster's defaults for topic settings, as far as they were set. Each holds for every topic that lacks its key. */
+    CompletableFuture<Map<String, String>> topicDefaults();
+
+    /**
+     * Changes the {@link #topicDefaults} atomically, and returns all of them. Existing topics follow at once, so a
+     * shorter retention deletes records. A key is that of a topic, or its synonym on a Kafka broker, such as
+     * {@code log.retention.ms}.
+     */
+    CompletableFuture<Map<String, String>> alterTopicDefaults(
+            Map<String, String> set, Set<String> unset, ChangeMode mode);
 
     default CompletableFuture<Void> deleteTopic(String name) {
         return deleteTopic(name, ChangeMode.APPLY);

@@ -5,6 +5,7 @@ import static io.raftlog.broker.access.Permission.Operation.ALTER_CONFIGS;
 import static io.raftlog.broker.access.Permission.Operation.CREATE;
 import static io.raftlog.broker.access.Permission.Operation.DELETE;
 import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE_CONFIGS;
 
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.access.Permission.Resource;
@@ -15,7 +16,9 @@ import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.DeleteTopicResponse;
 import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.TopicDefaultsResponse;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** Binds the gRPC service for nodes, topics and replicas. */
@@ -61,6 +64,15 @@ final class ClusterService {
                 (caller, request) -> handlers.topics()
                         .delete(request.getName(), request.getDryRun())
                         .thenApply(deleted -> DeleteTopicResponse.getDefaultInstance()));
+        endpoints.unary(
+                ClusterGrpc.getGetTopicDefaultsMethod(),
+                request -> List.of(DESCRIBE_CONFIGS.cluster()),
+                (caller, request) -> handlers.configs().topicDefaults().thenApply(ClusterService::defaults));
+        endpoints.unary(
+                ClusterGrpc.getAlterTopicDefaultsMethod(),
+                request -> List.of(ALTER_CONFIGS.cluster()),
+                (caller, request) ->
+                        handlers.configs().alterTopicDefaults(caller, request).thenApply(ClusterService::defaults));
         endpoints.bulk(
                 ClusterGrpc.getGetCompactionMethod(),
                 request -> List.of((request.getWithoutDelay() ? ALTER : DESCRIBE)
@@ -108,6 +120,10 @@ final class ClusterService {
                 request -> List.of(ALTER.cluster(), DESCRIBE.allTopics()),
                 (caller, request) -> handlers.recovery().handle(request),
                 GrpcEndpoints.errorField(ClusterGrpc.getRecoverMethod()));
+    }
+
+    private static TopicDefaultsResponse defaults(Map<String, String> configs) {
+        return TopicDefaultsResponse.newBuilder().putAllConfigs(configs).build();
     }
 
     private static List<Permission> permissions(GetMetadataRequest request) {

@@ -6,7 +6,10 @@ import io.raftlog.broker.api.ConfigChange.OpType;
 import io.raftlog.broker.api.RequestMetadata;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeConfig.Listener;
+import io.raftlog.broker.config.TopicDefaultKeys;
+import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.NodeAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -20,13 +23,12 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
-import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The broker configs of this node: the settings of its configuration file, plus their equivalents under Kafka's names,
- * which management UIs and Kafka Connect read. All are read-only. The empty resource name denotes the cluster-wide
- * dynamic configs, of which there are none.
+ * which management UIs and Kafka Connect read. The empty resource name denotes the cluster-wide dynamic configs
+ * (KIP-226), which are the defaults for topic settings. All others are read-only.
  *
  * <p>Thread-safe.
  */
@@ -60,7 +62,10 @@ final class BrokerSettings implements ConfigResources {
     @Override
     public CompletableFuture<List<Setting>> describe(String name, RequestMetadata metadata) {
         if (name.isEmpty()) {
-            return CompletableFuture.completedFuture(List.of());
+            return metadata.freshImage()
+                    .thenApply(fresh -> topicDefaults().stream()
+                            .filter(setting -> setting.source() == ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG)
+                            .toList());
         }
         requireThisNode(name, backend);
         SortedMap<String, Setting> settings = new TreeMap<>();
@@ -96,24 +101,46 @@ final class BrokerSettings implements ConfigResources {
                 .collect(Collectors.joining(","));
     }
 
-    private void addTopicDefaults(Map<String, Setting> settings) {
+    /** The settings of a topic that sets none, under their names on a broker. */
+    private List<Setting> topicDefaults() {
         int replicationFactor = backend.config().topicDefaults().replicationFactor();
-        for (Setting setting : new TopicSettings(backend).of(Map.of(), replicationFactor)) {
-            String name = ServerTopicConfigSynonyms.TOPIC_CONFIG_SYNONYMS.get(setting.name());
-            boolean isSet = setting.source() == ConfigSource.STATIC_BROKER_CONFIG;
-            if (name != null) {
-                add(settings, name, setting.value(), setting.type(), isSet, setting.documentation());
-            }
-            if (setting.name().equals(TopicConfig.RETENTION_MS_CONFIG)) {
-                add(settings, "log.retention.hours", hours(setting), ConfigDef.Type.INT, isSet, null);
-            } else if (setting.name().equals(TopicConfig.SEGMENT_MS_CONFIG)) {
-                add(settings, "log.roll.hours", hours(setting), ConfigDef.Type.INT, isSet, null);
-            }
+        List<Setting> defaults = new ArrayList<>();
+        for (Setting each : new TopicSettings(backend).of(Map.of(), replicationFactor)) {
+            TopicDefaultKeys.brokerKey(each.name())
+                    .ifPresent(name -> defaults.add(new Setting(
+                            name,
+                            each.value(),
+                            each.source(),
+                            false,
+                            each.type(),
+                            each.documentation(),
+                            each.synonyms())));
         }
+        return defaults;
     }
 
-    private static String hours(Setting milliseconds) {
-        return String.valueOf(TimeUnit.MILLISECONDS.toHours(Long.parseLong(String.valueOf(milliseconds.value()))));
+    private void addTopicDefaults(Map<String, Setting> settings) {
+        topicDefaults().forEach(setting -> settings.put(setting.name(), setting));
+        // As in Kafka, the names in hours keep the built-in values.
+        Map<String, Object> builtIn = TopicConfigs.values(Map.of());
+        add(
+                settings,
+                "log.retention.hours",
+                hours(builtIn.get(TopicConfig.RETENTION_MS_CONFIG)),
+                ConfigDef.Type.INT,
+                false,
+                null);
+        add(
+                settings,
+                "log.roll.hours",
+                hours(builtIn.get(TopicConfig.SEGMENT_MS_CONFIG)),
+                ConfigDef.Type.INT,
+                false,
+                null);
+    }
+
+    private static String hours(@Nullable Object milliseconds) {
+        return String.valueOf(TimeUnit.MILLISECONDS.toHours(Long.parseLong(String.valueOf(milliseconds))));
     }
 
     private void addConfigured(Map<String, Setting> settings) {
@@ -139,8 +166,8 @@ final class BrokerSettings implements ConfigResources {
     }
 
     /**
-     * Refuses every change except a deletion, which succeeds without effect. Kafka's tools delete the throttles of all
-     * brokers after each reassignment.
+     * Changes the cluster's defaults for topics. Any other change is refused, except a deletion, which succeeds without
+     * effect: Kafka's tools delete the throttles of all brokers after each reassignment.
      */
     @Override
     public CompletableFuture<?> alter(
@@ -148,16 +175,28 @@ final class BrokerSettings implements ConfigResources {
         if (!name.isEmpty()) {
             requireThisNode(name, backend);
         }
+        List<ConfigChange.Operation> ofDefaults = new ArrayList<>();
         for (ConfigChange.Operation operation : change.operations()) {
-            if (operation.type() != OpType.DELETE) {
-                throw new InvalidRequestException(operation.key() + " cannot be changed while a node runs ("
-                        + (operation.key().endsWith(".replication.throttled.rate")
-                                ? "leave out --throttle; seed.max.bytes.per.second in each node's configuration limits"
-                                        + " all moves"
-                                : "a node's settings are in its configuration file")
-                        + ")");
+            if (name.isEmpty() && TopicDefaultKeys.topicKey(operation.key()).isPresent()) {
+                ofDefaults.add(operation);
+            } else if (operation.type() != OpType.DELETE) {
+                throw new InvalidRequestException(whyRefused(operation.key()));
             }
         }
-        return CompletableFuture.completedFuture(null);
+        return !name.isEmpty() || (ofDefaults.isEmpty() && !change.replacesAll())
+                ? CompletableFuture.completedFuture(null)
+                : backend.handlers()
+                        .configs()
+                        .alterTopicDefaults(caller, new ConfigChange(ofDefaults, change.replacesAll()), validateOnly);
+    }
+
+    private static String whyRefused(String key) {
+        if (key.endsWith(".replication.throttled.rate")) {
+            return key + " cannot be changed while a node runs (leave out --throttle; seed.max.bytes.per.second in each"
+                    + " node's configuration limits all moves)";
+        }
+        return TopicDefaultKeys.topicKey(key).isPresent()
+                ? key + " is the same on all nodes (set it for the default broker: --entity-default)"
+                : KafkaErrors.message(TopicDefaultKeys.refusal(key));
     }
 }

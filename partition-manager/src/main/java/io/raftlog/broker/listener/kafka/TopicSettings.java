@@ -3,6 +3,7 @@ package io.raftlog.broker.listener.kafka;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.ConfigChange;
 import io.raftlog.broker.api.RequestMetadata;
+import io.raftlog.broker.config.TopicDefaultKeys;
 import io.raftlog.metadata.TopicConfigs;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,6 +15,7 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.server.config.ConfigSynonym;
 import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The config resources for topics. A config that was set explicitly is reported with its value even if it has no effect
@@ -51,18 +53,28 @@ final class TopicSettings implements ConfigResources {
         Map<String, Object> defaults =
                 TopicConfigs.values(TopicConfigs.effective(Map.of(), replicationFactor, nodeDefaults));
         Map<String, Object> values = TopicConfigs.values(set);
+        Map<String, String> ofCluster = backend.metadata().image().topicDefaults();
         return DEFINITIONS.configKeys().values().stream()
                 .filter(key -> set.containsKey(key.name)
                         || !(key.internalConfig || key.name.equals(TopicConfigs.LEADER_RACKS)))
                 .sorted(Comparator.comparing(key -> key.name))
-                .map(key -> setting(key, set.containsKey(key.name), values, defaults))
+                .map(key -> setting(key, set.containsKey(key.name), values, ofCluster.get(key.name), defaults))
                 .toList();
     }
 
+    /** @param ofCluster the default of the cluster; null if it has none */
     private Setting setting(
-            ConfigDef.ConfigKey key, boolean isSet, Map<String, Object> values, Map<String, Object> defaults) {
+            ConfigDef.ConfigKey key,
+            boolean isSet,
+            Map<String, Object> values,
+            @Nullable String ofCluster,
+            Map<String, Object> defaults) {
         String defaultValue = ConfigDef.convertToString(defaults.get(key.name), key.type);
-        String value = isSet ? ConfigDef.convertToString(values.get(key.name), key.type) : defaultValue;
+        String value = isSet
+                ? ConfigDef.convertToString(values.get(key.name), key.type)
+                : ofCluster != null
+                        ? ConfigDef.convertToString(ConfigDef.parseType(key.name, ofCluster, key.type), key.type)
+                        : defaultValue;
         ConfigSource defaultSource =
                 nodeDefaults.containsKey(key.name) && backend.config().set().containsKey(key.name)
                         ? ConfigSource.STATIC_BROKER_CONFIG
@@ -71,6 +83,12 @@ final class TopicSettings implements ConfigResources {
         if (isSet) {
             synonyms.add(new Synonym(key.name, value, ConfigSource.TOPIC_CONFIG));
         }
+        if (ofCluster != null) {
+            synonyms.add(new Synonym(
+                    TopicDefaultKeys.brokerKey(key.name).orElse(key.name),
+                    ofCluster,
+                    ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG));
+        }
         // List the broker config as a synonym only if there is exactly one. If it exists in several units (ms, minutes,
         // hours), Kafka lists none of them.
         List<ConfigSynonym> brokerSynonyms =
@@ -78,7 +96,9 @@ final class TopicSettings implements ConfigResources {
         if (brokerSynonyms.size() == 1) {
             synonyms.add(new Synonym(brokerSynonyms.get(0).name(), defaultValue, defaultSource));
         }
-        ConfigSource source = isSet ? ConfigSource.TOPIC_CONFIG : defaultSource;
+        ConfigSource source = isSet
+                ? ConfigSource.TOPIC_CONFIG
+                : ofCluster != null ? ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG : defaultSource;
         return new Setting(key.name, value, source, false, key.type, key.documentation, synonyms);
     }
 

@@ -6,6 +6,7 @@ import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.FileTree;
+import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -147,7 +148,7 @@ public final class Backup {
                 topic.id(),
                 topic.replicationFactor(),
                 topic.effectiveConfigs().getOrDefault("cleanup.policy", "").contains("compact"),
-                topic.configs(),
+                configsOf(topic),
                 topic.partitions().stream()
                         .map(partition -> new Partition(partition.partition(), 0, 0, List.of()))
                         .toList());
@@ -236,5 +237,16 @@ public final class Backup {
                 .filter(group -> !group.offsets().isEmpty())
                 .sorted(Comparator.comparing(Group::id))
                 .toList();
+    }
+
+    /**
+     * A topic's own settings, and those that it inherits from the cluster's defaults. Without these, a topic that kept
+     * its records for ever would lose them to the retention of the cluster that restores it.
+     */
+    private static Map<String, String> configsOf(io.raftlog.client.admin.Topic topic) {
+        Map<String, String> inherited = new HashMap<>(topic.effectiveConfigs());
+        TopicConfigs.effective(Map.of(), topic.replicationFactor(), Map.of()).forEach(inherited::remove);
+        inherited.remove("segment.bytes"); // Its default is a setting of the nodes.
+        return TopicConfigs.inherit(topic.configs(), inherited);
     }
 }

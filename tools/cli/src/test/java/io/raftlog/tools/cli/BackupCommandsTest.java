@@ -140,6 +140,22 @@ class BackupCommandsTest {
     }
 
     @Test
+    void aRestoredTopicKeepsTheRetentionThatItInherited() {
+        run("topic", "create", "heirs", "-p", "1");
+        try {
+            assertThat(run("topic", "defaults", "-c", "log.retention.ms=-1")).startsWith("retention.ms=-1\n");
+            run("backup", "--to", "heirs", "-t", "heirs");
+        } finally {
+            run("topic", "defaults", "--unset", "retention.ms");
+        }
+        run("topic", "delete", "heirs", "--yes");
+
+        run("restore", "heirs", "--apply");
+
+        assertThat(run("topic", "describe", "heirs")).contains("retention.ms=-1");
+    }
+
+    @Test
     void largeBatchesInTheTopicsCodecAreRestored() throws IOException {
         run("topic", "create", "scans", "-p", "1", "-c", "compression.type=lz4", "-c", "max.message.bytes=16777216");
         byte[] noise = new byte[7_500_000];

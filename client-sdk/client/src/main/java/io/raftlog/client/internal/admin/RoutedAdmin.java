@@ -35,6 +35,7 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AbortTransactionRequest;
+import io.raftlog.protocol.v1.AlterTopicDefaultsRequest;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.AlterTopicResponse;
 import io.raftlog.protocol.v1.BrokerGrpc;
@@ -47,6 +48,7 @@ import io.raftlog.protocol.v1.DescribeGroupRequest;
 import io.raftlog.protocol.v1.GetGroupHistoryRequest;
 import io.raftlog.protocol.v1.GetGroupLagRequest;
 import io.raftlog.protocol.v1.GetNodeStatusRequest;
+import io.raftlog.protocol.v1.GetTopicDefaultsRequest;
 import io.raftlog.protocol.v1.GroupsGrpc;
 import io.raftlog.protocol.v1.ListGroupsRequest;
 import io.raftlog.protocol.v1.ListTransactionsRequest;
@@ -54,6 +56,7 @@ import io.raftlog.protocol.v1.RaiseLevelRequest;
 import io.raftlog.protocol.v1.RaiseLevelResponse;
 import io.raftlog.protocol.v1.ResetOffsetsRequest;
 import io.raftlog.protocol.v1.ResetPlan;
+import io.raftlog.protocol.v1.TopicDefaultsResponse;
 import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.protocol.v1.TopicToReset;
 import io.raftlog.protocol.v1.TransactionsGrpc;
@@ -67,6 +70,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -110,6 +114,25 @@ public final class RoutedAdmin implements Admin {
         return forApplications(router.change(ClusterGrpc.getAlterTopicMethod(), request)
                 .thenApply(AlterTopicResponse::getTopic)
                 .thenApply(altered -> changed(altered, mode)));
+    }
+
+    @Override
+    public CompletableFuture<Map<String, String>> topicDefaults() {
+        return forApplications(
+                router.change(ClusterGrpc.getGetTopicDefaultsMethod(), GetTopicDefaultsRequest.getDefaultInstance())
+                        .thenApply(TopicDefaultsResponse::getConfigsMap));
+    }
+
+    @Override
+    public CompletableFuture<Map<String, String>> alterTopicDefaults(
+            Map<String, String> set, Set<String> unset, ChangeMode mode) {
+        AlterTopicDefaultsRequest request = AlterTopicDefaultsRequest.newBuilder()
+                .putAllSetConfigs(set)
+                .addAllUnsetConfigs(unset)
+                .setDryRun(mode == ChangeMode.DRY_RUN)
+                .build();
+        return forApplications(router.change(ClusterGrpc.getAlterTopicDefaultsMethod(), request)
+                .thenApply(TopicDefaultsResponse::getConfigsMap));
     }
 
     @Override

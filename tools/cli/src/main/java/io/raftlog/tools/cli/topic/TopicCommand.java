@@ -26,6 +26,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -39,6 +41,7 @@ import picocli.CommandLine.Parameters;
             TopicCommand.ListTopics.class,
             TopicCommand.Describe.class,
             TopicCommand.Alter.class,
+            TopicCommand.Defaults.class,
             TopicCommand.Delete.class,
             TopicTrim.class,
             TopicCompact.class,
@@ -46,10 +49,14 @@ import picocli.CommandLine.Parameters;
             ConsumeCommand.class
         })
 public final class TopicCommand {
-/** A warning for each of the given settings that the topic stores only for Kafka's tools. */
-private static List<String> withoutEffect(Topic topic, Map<String, String> set) {
-return set.keySet().stream().filter(key -> !topic.hidesConfigs() && !topic.effectiveConfigs().containsKey(key)).map(key -> key + " is stored, but has no effect; see why:  raftlog config explain " + key).toList(); }
-
+    /** A warning for each of the given settings that the topic stores only for Kafka's tools. */
+    private static List<String> withoutEffect(Topic topic, Map<String, String> set) {
+        return set.keySet().stream()
+                .filter(key ->
+                        !topic.hidesConfigs() && !topic.effectiveConfigs().containsKey(key))
+                .map(key -> key + " is stored, but has no effect; see why:  raftlog config explain " + key)
+                .toList();
+    }
 
     @Command(name = "create", description = "Create a topic.")
     static final class Create extends Subcommand {
@@ -82,7 +89,8 @@ return set.keySet().stream().filter(key -> !topic.hidesConfigs() && !topic.effec
         @Override
         protected ExitCode run() throws Exception {
             NewTopic newTopic = newTopic();
-            Topic created = await(admin().createTopic(newTopic, mode(dryRun))); withoutEffect(created, configs).forEach(this::say);
+            Topic created = await(admin().createTopic(newTopic, mode(dryRun)));
+            withoutEffect(created, configs).forEach(this::say);
             output().print(
                             created,
                             it -> List.of((dryRun ? "would create " : "created ") + TopicDescriptionView.heading(it)));
@@ -228,7 +236,8 @@ return set.keySet().stream().filter(key -> !topic.hidesConfigs() && !topic.effec
                         "name it:  raftlog topic alter " + topic + " -c KEY=VALUE, -p COUNT or -r COUNT");
             }
             TopicChange change = change();
-            Topic changed = await(admin().alterTopic(change, mode(dryRun))); withoutEffect(changed, set).forEach(this::say);
+            Topic changed = await(admin().alterTopic(change, mode(dryRun)));
+            withoutEffect(changed, set).forEach(this::say);
             output().print(
                             changed,
                             it -> List.of((dryRun ? "would change " : "changed ")
@@ -286,6 +295,48 @@ return set.keySet().stream().filter(key -> !topic.hidesConfigs() && !topic.effec
             } catch (IllegalArgumentException e) {
                 throw CommandFailure.usage(String.valueOf(e.getMessage()));
             }
+        }
+    }
+
+    @Command(
+            name = "defaults",
+            description = "Show or change the configuration of all topics that do not set their own.",
+            footer = {
+                "",
+                "  raftlog topic defaults -c retention.ms=-1",
+                "",
+                "Existing topics follow at once. Kafka's names, such as log.retention.ms, work too."
+            })
+    static final class Defaults extends ChangingSubcommand {
+        @Option(
+                names = {"-c", "--config", "--set"},
+                paramLabel = "KEY=VALUE",
+                description = "Set a default. May be repeated.")
+        Map<String, String> set = Map.of();
+
+        @Option(names = "--unset", paramLabel = "KEY", description = "Remove a default. May be repeated.")
+        List<String> unset = List.of();
+
+        @Option(names = "--dry-run", description = "Only show what the defaults would be.")
+        boolean dryRun;
+
+        @Override
+        protected ExitCode run() throws Exception {
+            Map<String, String> defaults = await(
+                    set.isEmpty() && unset.isEmpty()
+                            ? admin().topicDefaults()
+                            : admin().alterTopicDefaults(set, Set.copyOf(unset), mode(dryRun)));
+            output().print(
+                            new TreeMap<>(defaults),
+                            it -> it.isEmpty()
+                                    ? List.of("no defaults are set; the built-in ones:  raftlog config list --topic")
+                                    : it.entrySet().stream()
+                                            .map(Object::toString)
+                                            .toList());
+            if (dryRun) {
+                say("nothing was changed");
+            }
+            return ExitCode.OK;
         }
     }
 
