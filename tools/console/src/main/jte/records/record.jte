@@ -13,6 +13,7 @@
     <div class="stack">
       @template.records.part("Key", record.key(), "no key", download + "?part=key")
       @template.records.part("Value", record.value(), "tombstone", download)
+      @if(!record.decoding().isEmpty())<p class="muted">${record.decoding()}</p>@endif
     </div>
     <div class="stack">
       <section class="card">

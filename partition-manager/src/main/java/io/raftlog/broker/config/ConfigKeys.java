@@ -34,6 +34,7 @@ public final class ConfigKeys {
     static final String CONSOLE_ACCESS = "console.access";
     static final String CONSOLE_HOSTS = "console.hosts";
     static final String CONSOLE_PEERS = "console.peers";
+    static final String CONSOLE_SCHEMA_REGISTRY = "console.schema.registry.url";
     public static final String ADMIN_PASSWORD_FILE = "security.admin.password.file";
     static final String SUPERUSERS = "security.superusers";
     static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
@@ -247,6 +248,14 @@ public final class ConfigKeys {
                     "Addresses at which browsers reach the other nodes' consoles, separated by commas."
                             + " A page links to them when it is out of date. Empty: the founding nodes' hosts"
                             + " with this console's port, unless it is on loopback.")
+            .define(
+                    CONSOLE_SCHEMA_REGISTRY,
+                    STRING,
+                    "",
+                    ConfigRules.registryUrlOrNone(),
+                    MEDIUM,
+                    "A schema registry with Confluent's API, by which the console shows and filters Avro and Protobuf."
+                            + " RAFTLOG_SCHEMA_REGISTRY_USER_INFO=USER:PASSWORD logs in to it.")
             .define(
                     RAFT_LISTEN,
                     STRING,

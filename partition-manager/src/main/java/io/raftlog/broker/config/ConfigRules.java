@@ -104,6 +104,14 @@ final class ConfigRules {
         });
     }
 
+    static ConfigDef.Validator registryUrlOrNone() {
+        return rule("an HTTP or HTTPS URL, or empty", url -> {
+            if (!url.isEmpty() && !NodeConfig.Console.REGISTRY_URL.matcher(url).matches()) {
+                throw new IllegalArgumentException("must be like http://HOST:PORT/PATH, without a login");
+            }
+        });
+    }
+
     static ConfigDef.Validator hosts() {
         return rule(
                 "host,host,..", value -> split(value).forEach(host -> new NodeAddress(host, 0).requireDialableHost()));

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
@@ -114,13 +115,19 @@ public record NodeConfig(
      * @param access {@code status}, {@code records} or {@code change}
      * @param hosts the host names besides the node's own
      * @param peers the other nodes' consoles; empty if none is configured
+     * @param schemaRegistry the URL of a schema registry; empty for none
      */
     public record Console(
             NodeAddress listen,
             ListenerSecurity security,
             String access,
             List<String> hosts,
-            List<NodeAddress> peers) {}
+            List<NodeAddress> peers,
+            String schemaRegistry) {
+        /** The URL has no login, because settings are logged and described. */
+        public static final Pattern REGISTRY_URL =
+                Pattern.compile("https?://(\\w[\\w.-]*|\\[[\\p{XDigit}:]+])(:\\d{1,5})?(/[\\w./~-]*)?");
+    }
 
     public record TopicDefaults(int partitions, int replicationFactor) {}
 
@@ -335,7 +342,8 @@ public record NodeConfig(
                     list(ConfigKeys.CONSOLE_HOSTS),
                     list(ConfigKeys.CONSOLE_PEERS).stream()
                             .map(NodeAddress::parse)
-                            .toList());
+                            .toList(),
+                    text(ConfigKeys.CONSOLE_SCHEMA_REGISTRY));
         }
 
         private List<String> list(String key) {

@@ -14,12 +14,12 @@ import java.util.List;
 import java.util.Map;
 
 /** Runs commands in this JVM and captures their output. No stream is a terminal. */
-record TestStdio(Stdio stdio, ByteArrayOutputStream out, ByteArrayOutputStream err) {
-    static TestStdio create() {
+public record TestStdio(Stdio stdio, ByteArrayOutputStream out, ByteArrayOutputStream err) {
+    public static TestStdio create() {
         return create(Path.of("/nonexistent"), Map.of(), "");
     }
 
-    static TestStdio create(Path directory, Map<String, String> environment, String input) {
+    public static TestStdio create(Path directory, Map<String, String> environment, String input) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         Stdio stdio = new Stdio(
@@ -43,15 +43,15 @@ record TestStdio(Stdio stdio, ByteArrayOutputStream out, ByteArrayOutputStream e
         }));
     }
 
-    int run(String... arguments) {
+    public int run(String... arguments) {
         return Main.run(stdio, arguments);
     }
 
-    String stdout() {
+    public String stdout() {
         return out.toString(UTF_8);
     }
 
-    String stderr() {
+    public String stderr() {
         return err.toString(UTF_8);
     }
 }

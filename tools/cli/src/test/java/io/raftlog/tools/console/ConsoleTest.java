@@ -12,6 +12,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.UserListing;
 import io.raftlog.model.Acl;
 import io.raftlog.tier.Slow;
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Route;
@@ -66,7 +67,7 @@ class ConsoleTest {
     }
 
     private static List<Route> routes() {
-        return Console.sections().stream()
+        return Console.sections(RecordDecoder.NONE).stream()
                 .flatMap(section -> section.routes().stream())
                 .toList();
     }

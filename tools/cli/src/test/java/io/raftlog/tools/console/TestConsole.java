@@ -9,6 +9,7 @@ import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import io.raftlog.tools.cli.ShellWords;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.WebServer;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.StringJoiner;
@@ -74,7 +76,8 @@ public final class TestConsole implements AutoCloseable {
                             false,
                             () -> false,
                             () -> config),
-                    Console.sections(),
+                    Console.sections(RecordDecoder.of(
+                            overrides.getOrDefault("console.schema.registry.url", ""), Optional.empty())),
                     each -> recording(RaftlogClient.class, RaftlogClient.connect(each))));
         }
     }

@@ -1,5 +1,6 @@
 package io.raftlog.tools.console;
 
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import io.raftlog.tools.console.groups.GroupList;
 import io.raftlog.tools.console.nodes.NodePages;
 import io.raftlog.tools.console.overview.Overview;
@@ -17,14 +18,14 @@ public final class Console {
     private Console() {}
 
     /** Returns the sections that every console has, in the order of the navigation. Each server needs its own. */
-    public static List<Section> sections() {
+    public static List<Section> sections(RecordDecoder decoder) {
         List<Section> sections = new ArrayList<>();
         sections.add(Overview.section());
         sections.add(RaftPage.section());
 
         sections.add(TopicList.section());
 
-        sections.add(Records.section());
+        sections.add(Records.section(decoder));
 
         sections.add(GroupList.section());
         sections.add(TransactionList.section());

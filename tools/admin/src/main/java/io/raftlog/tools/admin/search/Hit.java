@@ -1,6 +1,7 @@
 package io.raftlog.tools.admin.search;
 
 import io.raftlog.tools.admin.format.RecordView;
+import io.raftlog.tools.admin.schema.Decoded;
 
 /** One result of a search: a matching record, or offsets that could not be searched. */
 public sealed interface Hit {
@@ -9,7 +10,8 @@ public sealed interface Hit {
     /** Milliseconds since 1970; −1 for none. */
     long timestamp();
 
-    record Match(RecordView record) implements Hit {
+    /** @param record the stored bytes */
+    record Match(RecordView record, Decoded decoded) implements Hit {
         @Override
         public OffsetRange offsets() {
             return new OffsetRange(record.partition(), record.offset(), record.offset() + 1);

@@ -9,6 +9,7 @@ import io.raftlog.record.RecordBatches;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.format.RecordView;
 import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.schema.Decoded;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -218,9 +219,26 @@ final class PartitionScan {
                 record.headers().stream()
                         .map(header -> new RecordView.HeaderView(header.key(), header.valueBytes()))
                         .toList());
-        if (search.filter().matches(view)) {
-            add(new Hit.Match(view), bytes + (long) OBJECT_BYTES * record.headerCount());
+        filter(view, offset, bytes);
+    }
+
+    private void filter(RecordView view, OffsetRange offset, long bytes) {
+        Decoded decoded = search.decoder().decode(view);
+        long growth = Math.max(0, size(decoded.record()) - size(view));
+        search.budget().scanned(growth);
+        if (bytes + growth > search.maxRecordBytes() && !search.filter().isEmpty()) {
+            skip(offset, lastTimestamp, "too large for this search: its JSON has " + Units.bytes(bytes + growth));
+        } else if (search.filter().matches(decoded.record())) {
+            add(
+                    new Hit.Match(view, decoded),
+                    bytes + growth + (long) OBJECT_BYTES * view.headers().size());
+        } else if (decoded.hidesFields()) {
+            skip(offset, lastTimestamp, "not decoded: " + decoded.problem());
         }
+    }
+
+    private static long size(RecordView record) {
+        return (record.key() == null ? 0L : record.key().length) + (record.value() == null ? 0 : record.value().length);
     }
 
     private static long length(@Nullable ByteBuffer bytes) {

@@ -1,5 +1,6 @@
 package io.raftlog.tools.admin.search;
 
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -16,7 +17,14 @@ import java.util.Queue;
  *
  * @param maxRecordBytes larger records are skipped
  */
-record Search(String topic, Log log, RecordFilter filter, Order order, int maxRecordBytes, Budget budget) {
+record Search(
+        String topic,
+        Log log,
+        RecordDecoder decoder,
+        RecordFilter filter,
+        Order order,
+        int maxRecordBytes,
+        Budget budget) {
     /** The committed record batches of a topic. */
     interface Log {
         /**

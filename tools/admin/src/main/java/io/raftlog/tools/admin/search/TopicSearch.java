@@ -13,6 +13,7 @@ import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.format.LogPosition;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.records.ReadingRange;
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,14 +67,16 @@ public final class TopicSearch {
 
     private final RaftlogClient client;
     private final Topic topic;
+    private final RecordDecoder decoder;
     private final int maxRecordBytes;
 
-    public TopicSearch(RaftlogClient client, Topic topic) {
-        this(client, topic, PartitionScan.MAX_BATCH_BYTES);
+    public TopicSearch(RaftlogClient client, Topic topic, RecordDecoder decoder) {
+        this(client, topic, decoder, PartitionScan.MAX_BATCH_BYTES);
     }
 
     /** @param maxRecordBytes larger records are {@linkplain Hit.Skipped skipped} */
-    public TopicSearch(RaftlogClient client, Topic topic, int maxRecordBytes) {
+    public TopicSearch(RaftlogClient client, Topic topic, RecordDecoder decoder, int maxRecordBytes) {
+        this.decoder = decoder;
         this.client = client;
         this.topic = topic;
         this.maxRecordBytes = maxRecordBytes;
@@ -128,7 +131,13 @@ public final class TopicSearch {
 
         Budget budget = new Budget(BUDGET_BYTES, BUDGET_TIME, System::nanoTime);
         Search.Result result = new Search(
-                        topic.name(), this::read, query.filter(), query.order(), maxRecordBytes(query.filter()), budget)
+                        topic.name(),
+                        this::read,
+                        decoder,
+                        query.filter(),
+                        query.order(),
+                        maxRecordBytes(query.filter()),
+                        budget)
                 .run(ranges, limit);
         hits.addAll(result.hits());
         return new Page(

@@ -10,6 +10,7 @@ import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
 import io.raftlog.record.RecordBatchFilter;
 import io.raftlog.record.RecordHeader;
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -79,8 +80,9 @@ class SearchProperties {
         IntStream.range(0, 10).forEach(i -> log.append(0, batch(CompressionCodec.GZIP, 100, new byte[1_000], 0)));
         Budget budget = new Budget(50_000, Duration.ofSeconds(1), () -> 0);
 
-        Search.Result result =
-                new Search("t", log, RecordFilter.parse("absent"), order, MAX_BYTES, budget).run(log.ranges(), 100);
+        Search.Result result = new Search(
+                        "t", log, RecordDecoder.NONE, RecordFilter.parse("absent"), order, MAX_BYTES, budget)
+                .run(log.ranges(), 100);
 
         assertThat(result.remaining().get(0).size()).isEqualTo(950);
     }
@@ -127,7 +129,7 @@ class SearchProperties {
         Search.Log silent = (partition, offset, maxBytes) -> ByteBuffer.allocate(0);
 
         for (Order order : Order.values()) {
-            assertThat(new Search("t", silent, ALL, order, MAX_BYTES, ample()).run(ranges, 10))
+            assertThat(new Search("t", silent, RecordDecoder.NONE, ALL, order, MAX_BYTES, ample()).run(ranges, 10))
                     .isEqualTo(new Search.Result(List.of(), ranges));
         }
     }
@@ -141,7 +143,8 @@ class SearchProperties {
             Supplier<Budget> budgets) {
         List<Hit> hits = new ArrayList<>();
         for (List<OffsetRange> left = ranges; size(left) > 0; ) {
-            Search.Result page = new Search("t", log, filter, order, 1 << 20, budgets.get()).run(left, limit);
+            Search.Result page =
+                    new Search("t", log, RecordDecoder.NONE, filter, order, 1 << 20, budgets.get()).run(left, limit);
             assertThat(size(page.remaining())).as("every page makes progress").isLessThan(size(left));
             assertThat(page.hits()).hasSizeLessThanOrEqualTo(limit);
             hits.addAll(page.hits());

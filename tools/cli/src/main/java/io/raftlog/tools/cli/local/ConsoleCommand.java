@@ -8,6 +8,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.report.ReportFolder;
+import io.raftlog.tools.cli.command.RegistryOption;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalConsole;
 import io.raftlog.tools.console.Console;
@@ -23,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -46,6 +48,9 @@ public final class ConsoleCommand extends LocalSubcommand {
             description = "status shows no records, records changes nothing, change allows all. Default: change.")
     Access access = Access.CHANGE;
 
+    @Mixin
+    RegistryOption registry = new RegistryOption();
+
     private record Started(String url) {}
 
     @Override
@@ -57,7 +62,7 @@ public final class ConsoleCommand extends LocalSubcommand {
                 ? Optional.of(cluster())
                 : namesCluster() ? Optional.empty() : LocalCluster.open(dataDirectory());
         ClientConfig config = local.map(LocalCluster::clientConfig).orElseGet(this::clientConfig);
-        List<Section> sections = Console.sections();
+        List<Section> sections = Console.sections(registry.decoder(stdio()));
         boolean isDefault = local.stream()
                 .allMatch(cluster -> cluster.root()
                         .equals(defaultDataDirectory().toAbsolutePath().normalize()));

@@ -11,6 +11,7 @@ import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import io.raftlog.tools.console.Console;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.WebServer;
@@ -20,6 +21,7 @@ import java.security.GeneralSecurityException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -63,7 +65,12 @@ final class NodeConsole {
                 () -> node.securityMode() != SecurityMode.OPEN && listenerIsSecured,
                 () -> cluster(node, config));
         try {
-            return new WebServer(settings, Console.sections(), RaftlogClient::connect);
+            return new WebServer(
+                    settings,
+                    Console.sections(RecordDecoder.of(
+                            console.schemaRegistry(),
+                            Optional.ofNullable(System.getenv(RecordDecoder.USER_INFO_VARIABLE)))),
+                    RaftlogClient::connect);
         } catch (IOException e) {
             throw CommandFailure.of(
                     ErrorCode.ADDRESS_IN_USE,

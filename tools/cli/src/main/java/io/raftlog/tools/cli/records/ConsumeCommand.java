@@ -19,15 +19,18 @@ import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.records.ReadingRange;
 import io.raftlog.tools.admin.records.RecordPrinter;
 import io.raftlog.tools.admin.search.RecordFilter;
+import io.raftlog.tools.cli.command.RegistryOption;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.command.Topics;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Stack;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IParameterConsumer;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -128,6 +131,9 @@ public final class ConsumeCommand extends Subcommand {
     @Nullable
     String rack;
 
+    @Mixin
+    RegistryOption registry = new RegistryOption();
+
     /** Adds the next argument to the filter. Picocli itself would take a term such as -value=x for the option -v. */
     static final class FilterTerms implements IParameterConsumer {
         @Override
@@ -148,9 +154,9 @@ public final class ConsumeCommand extends Subcommand {
     @Override
     protected ExitCode run() throws Exception {
         RecordPrinter printer = printer();
-        RecordFilter filter = RecordFilter.parse(where);
+        RecordSelector selector = new RecordSelector(registry.decoder(stdio()), RecordFilter.parse(where), this::say);
         if (group != null) {
-            return runInGroup(group, filter, printer);
+            return runInGroup(group, selector, printer);
         }
         try (Consumer<byte[], byte[]> consumer = consumer().build()) {
             List<TopicPartition> selected = selected(Topics.find(this, topic));
@@ -158,7 +164,7 @@ public final class ConsumeCommand extends Subcommand {
                     ReadingRange.resolve(consumer, selected, fromBeginning ? new LogPosition.Start() : from, end());
             consumer.assign(selected);
             selected.forEach(partition -> consumer.seek(partition, range.from(partition)));
-            read(consumer, range, filter, printer);
+            read(consumer, range, selector, printer);
         } catch (OffsetOutOfRangeException e) {
             throw CommandFailure.of(
                     e.code(),
@@ -184,7 +190,7 @@ public final class ConsumeCommand extends Subcommand {
         return client().consumer(Serdes.bytes(), Serdes.bytes()).rack(rack);
     }
 
-    private ExitCode runInGroup(String groupId, RecordFilter filter, RecordPrinter printer) throws Exception {
+    private ExitCode runInGroup(String groupId, RecordSelector selector, RecordPrinter printer) throws Exception {
         if (groupId.isEmpty()) {
             throw CommandFailure.usage("-g is empty", "name a group, or leave -g out to read without one");
         }
@@ -196,7 +202,7 @@ public final class ConsumeCommand extends Subcommand {
         try {
             Topic found = Topics.find(this, topic);
             new GroupConsumeLoop(
-                            groupId, found, fromBeginning ? new LogPosition.Start() : from, exitAtEnd, count, filter)
+                            groupId, found, fromBeginning ? new LogPosition.Start() : from, exitAtEnd, count, selector)
                     .run(client(), consumer(), stdio().out(), printer);
         } catch (OffsetOutOfRangeException e) {
             throw CommandFailure.of(
@@ -211,16 +217,17 @@ public final class ConsumeCommand extends Subcommand {
         return ExitCode.OK;
     }
 
-    private void read(Consumer<byte[], byte[]> consumer, ReadingRange range, RecordFilter filter, RecordPrinter printer)
+    private void read(
+            Consumer<byte[], byte[]> consumer, ReadingRange range, RecordSelector selector, RecordPrinter printer)
             throws IOException {
         long printed = 0;
         while (printed < count && !range.isDone(consumer)) {
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL_TIMEOUT)) {
-                RecordView view = RecordView.of(record);
-                if (printed < count
-                        && range.contains(record.topicPartition(), record.offset())
-                        && filter.matches(view)) {
-                    printer.print(view, stdio().out());
+                Optional<RecordView> view = printed < count && range.contains(record.topicPartition(), record.offset())
+                        ? selector.select(record)
+                        : Optional.empty();
+                if (view.isPresent()) {
+                    printer.print(view.get(), stdio().out());
                     printed++;
                 }
             }

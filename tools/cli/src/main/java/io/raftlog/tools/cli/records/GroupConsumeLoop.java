@@ -16,11 +16,11 @@ import io.raftlog.tools.admin.format.RecordView;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.Stdout;
 import io.raftlog.tools.admin.records.RecordPrinter;
-import io.raftlog.tools.admin.search.RecordFilter;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *     member gets no partition
  */
 record GroupConsumeLoop(
-        String group, Topic topic, LogPosition from, boolean exitAtEnd, long count, RecordFilter filter) {
+        String group, Topic topic, LogPosition from, boolean exitAtEnd, long count, RecordSelector selector) {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
     private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(10);
 
@@ -102,9 +102,9 @@ record GroupConsumeLoop(
             Map<TopicPartition, Long> offsets = new HashMap<>();
             for (ConsumerRecord<byte[], byte[]> record : records) {
                 if (printed < count) {
-                    RecordView view = RecordView.of(record);
-                    if (filter.matches(view)) {
-                        printer.print(view, out);
+                    Optional<RecordView> view = selector.select(record);
+                    if (view.isPresent()) {
+                        printer.print(view.get(), out);
                         printed++;
                     }
                     offsets.put(record.topicPartition(), record.offset() + 1);

@@ -15,6 +15,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.model.Acl;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.tier.Slow;
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import io.raftlog.tools.console.Console;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Route;
@@ -90,7 +91,7 @@ class SecuredConsoleTest {
 
     @Test
     void withoutALoginEveryRouteAsksForOne() throws Exception {
-        for (Section section : Console.sections()) {
+        for (Section section : Console.sections(RecordDecoder.NONE)) {
             for (Route route : section.routes()) {
                 HttpResponse<String> response = send(
                         request(route.pattern().replaceAll("\\{\\w+}", "1")).method(route.method(), form()));
@@ -140,7 +141,7 @@ class SecuredConsoleTest {
         var settings = new WebServer.Settings(
                 address, Access.STATUS, Set.of(), List.of(), tls, false, () -> true, nodes::withoutLogin);
         List<Socket> stalled = new ArrayList<>();
-        try (var server = new WebServer(settings, Console.sections(), RaftlogClient::connect)) {
+        try (var server = new WebServer(settings, Console.sections(RecordDecoder.NONE), RaftlogClient::connect)) {
             for (int i = 0; i < 300; i++) {
                 stalled.add(new Socket(address.host(), address.port()));
                 stalled.get(i).getOutputStream().write(0x16);

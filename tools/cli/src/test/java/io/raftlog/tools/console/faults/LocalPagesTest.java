@@ -8,6 +8,7 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.tools.admin.output.ErrorReport;
 import io.raftlog.tools.admin.output.Json;
 import io.raftlog.tools.admin.report.VerifyResult;
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.console.Console;
 import io.raftlog.tools.console.TestConsole;
@@ -64,7 +65,7 @@ class LocalPagesTest {
 
     @Test
     void theConsoleOfANodeHasNeitherPage() {
-        assertThat(Console.sections().stream().flatMap(section -> section.routes().stream()))
+        assertThat(Console.sections(RecordDecoder.NONE).stream().flatMap(section -> section.routes().stream()))
                 .extracting(Route::pattern)
                 .noneMatch(pattern -> pattern.startsWith("/faults") || pattern.startsWith("/verify"));
     }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.sun.net.httpserver.HttpServer;
 import io.raftlog.client.Header;
 import io.raftlog.client.Producer;
 import io.raftlog.client.ProducerRecord;
@@ -18,10 +19,12 @@ import io.raftlog.record.RecordBatch;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.admin.output.Json;
 import io.raftlog.tools.cli.Main;
+import io.raftlog.tools.cli.TestStdio;
 import io.raftlog.tools.console.TestConsole;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Links;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -61,15 +64,55 @@ class RecordsTest {
     private static Path folder;
 
     private static TestConsole console;
+    private static HttpServer registry;
+    private static String registryUrl;
 
     @BeforeAll
     static void start() throws Exception {
-        console = new TestConsole(folder);
+        registry = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        registry.createContext("/schemas/ids/7", exchange -> {
+            exchange.sendResponseHeaders(200, 0);
+            exchange.getResponseBody()
+                    .write("{\"schemaType\":\"PROTOBUF\",\"schema\":\"message Order { optional int32 total = 1; }\"}"
+                            .getBytes(UTF_8));
+            exchange.close();
+        });
+        registry.start();
+        registryUrl = "http://127.0.0.1:" + registry.getAddress().getPort();
+        console = new TestConsole(folder, Map.of("console.schema.registry.url", registryUrl));
     }
 
     @AfterAll
     static void stop() {
         console.close();
+        registry.stop(0);
+    }
+
+    @Test
+    void valuesAreShownAndFilteredByTheirSchema() throws Exception {
+        create("typed", 1);
+        // The totals 5 and 120, and a message that is cut off.
+        for (String value : List.of("AAAAAAcACAU=", "AAAAAAcACHg=", "AAAAAAcACA==")) {
+            write("typed", "{\"valueEncoding\":\"base64\",\"value\":\"" + value + "\"}\n");
+        }
+
+        assertThat(text(console.page("/topics/typed/records/0/1")))
+                .contains("total", "120", "is decoded by its schema");
+        assertThat(text(console.page("/topics/typed/records/0/2")))
+                .contains("00 07 00 08", "cannot be read with schema 7");
+        assertThat(readAll("typed", "where=/total%3E100"))
+                .contains("\\u0007\\u0000\\bx", "not decoded")
+                .doesNotContain("\"offset\":0");
+
+        TestStdio run = TestStdio.create(folder, Map.of("RAFTLOG_BOOTSTRAP", console.bootstrapServers()), "");
+        assertThat(run.run("consume", "typed", "-e", "-g", "g", "--schema-registry", "http://127.0.0.1:1"))
+                .isNotZero();
+        assertThat(run.stderr()).contains("cannot get schemas");
+        assertThat(run.run(
+                        "consume", "typed", "-e", "-g", "g", "--schema-registry", registryUrl, "--where", "/total>100"))
+                .isZero();
+        assertThat(run.stdout()).isEqualTo("{\"total\":120}\n");
+        assertThat(run.stderr()).contains("typed/0@2", "not decoded");
     }
 
     @Test

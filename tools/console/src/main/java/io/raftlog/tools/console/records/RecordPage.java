@@ -6,6 +6,8 @@ import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.format.LogPosition;
 import io.raftlog.tools.admin.format.RecordView;
 import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.schema.Decoded;
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import io.raftlog.tools.admin.search.Hit;
 import io.raftlog.tools.admin.search.OffsetRange;
 import io.raftlog.tools.admin.search.Order;
@@ -39,8 +41,15 @@ public record RecordPage(
                     + " or the offset is a transaction marker.";
 
     public record Shown(
-            String time, long timestamp, int leaderEpoch, Rendered key, Rendered value, List<Header> headers) {
-        static Shown of(RecordView record) {
+            String time,
+            long timestamp,
+            int leaderEpoch,
+            Rendered key,
+            Rendered value,
+            List<Header> headers,
+            String decoding) {
+        static Shown of(Decoded decoded) {
+            RecordView record = decoded.record();
             int headerBytes = Rendered.MAX_BYTES / Math.max(1, record.headers().size());
             return new Shown(
                     Row.time(record.timestamp()),
@@ -51,7 +60,12 @@ public record RecordPage(
                     record.headers().stream()
                             .map(header -> new Header(
                                     Names.printable(header.key()), Rendered.compact(header.value(), headerBytes)))
-                            .toList());
+                            .toList(),
+                    decoded.outcome() == Decoded.Outcome.DECODED
+                            ? "The value is decoded by its schema. Download has the stored bytes."
+                            : decoded.problem().isEmpty()
+                                    ? ""
+                                    : "The value is not decoded: " + decoded.problem() + ".");
         }
     }
 
@@ -63,8 +77,8 @@ public record RecordPage(
             return next.filter(hit -> hit.offsets().from() == offset);
         }
 
-        Optional<RecordView> record() {
-            return hit().filter(Hit.Match.class::isInstance).map(hit -> ((Hit.Match) hit).record());
+        Optional<Decoded> record() {
+            return hit().filter(Hit.Match.class::isInstance).map(hit -> ((Hit.Match) hit).decoded());
         }
 
         String absence() {
@@ -83,9 +97,9 @@ public record RecordPage(
         return new SearchForm(topic, "", "" + readable.partition(), "" + offset, "", "oldest").link();
     }
 
-    static Response show(Request request) throws Exception {
+    static Response show(Request request, RecordDecoder decoder) throws Exception {
         String topic = request.path("topic");
-        Lookup found = lookUp(request);
+        Lookup found = lookUp(request, decoder);
         int partition = found.readable().partition();
         long offset = found.offset();
         var view = new RecordPage(
@@ -111,8 +125,10 @@ public record RecordPage(
 
     /** Sends the value, or with {@code part=key} the key, as an attachment. A browser must never interpret it. */
     static Response download(Request request) throws Exception {
-        Lookup found = lookUp(request);
-        RecordView record = found.record().orElseThrow(() -> CommandFailure.of(ErrorCode.NOT_FOUND, found.absence()));
+        Lookup found = lookUp(request, RecordDecoder.NONE);
+        RecordView record = found.record()
+                .map(Decoded::record)
+                .orElseThrow(() -> CommandFailure.of(ErrorCode.NOT_FOUND, found.absence()));
         String part = request.param("part").equals("key") ? "key" : "value";
         byte[] bytes = part.equals("key") ? record.key() : record.value();
         if (bytes == null) {
@@ -125,10 +141,10 @@ public record RecordPage(
                 out -> out.write(bytes));
     }
 
-    private static Lookup lookUp(Request request) throws Exception {
+    private static Lookup lookUp(Request request, RecordDecoder decoder) throws Exception {
         int partition = request.pathInt("partition");
         long offset = request.pathLong("offset");
-        TopicSearch search = new TopicSearch(request.client(), Records.topic(request));
+        TopicSearch search = new TopicSearch(request.client(), Records.topic(request), decoder);
         OffsetRange readable = search.offsets(partition);
         if (!readable.contains(offset)) {
             throw CommandFailure.of(

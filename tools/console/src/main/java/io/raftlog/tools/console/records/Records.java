@@ -1,6 +1,7 @@
 package io.raftlog.tools.console.records;
 
 import io.raftlog.client.admin.Topic;
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Request;
 import io.raftlog.tools.console.web.Route;
@@ -14,20 +15,26 @@ public final class Records {
 
     private Records() {}
 
-    public static Section section() {
+    public static Section section(RecordDecoder decoder) {
         Permits searches = new Permits(MAX_SEARCHES, "searches", System::nanoTime);
         Permits writes = new Permits(MAX_WRITES, "writes", System::nanoTime);
         String records = "/topics/{topic}/records";
         String record = records + "/{partition}/{offset}";
         return Section.of(
                 "",
-                Route.get(records, Access.RECORDS, searches.around(SearchPage::show)),
-                Route.get(records + "/rows", Access.RECORDS, searches.around(SearchPage::moreRows)),
-                Route.get(record, Access.RECORDS, searches.around(RecordPage::show)),
+                Route.get(records, Access.RECORDS, searches.around(request -> SearchPage.show(request, decoder))),
+                Route.get(
+                        records + "/rows",
+                        Access.RECORDS,
+                        searches.around(request -> SearchPage.moreRows(request, decoder))),
+                Route.get(record, Access.RECORDS, searches.around(request -> RecordPage.show(request, decoder))),
                 Route.get(record + "/download", Access.RECORDS, searches.around(RecordPage::download)),
                 Route.get(records + "/new", Access.CHANGE, WritePage::show),
                 Route.post(records, writes.around(WritePage::write)),
-                Route.get("/api" + records, Access.RECORDS, searches.around(RecordsApi::read)),
+                Route.get(
+                        "/api" + records,
+                        Access.RECORDS,
+                        searches.around(request -> RecordsApi.read(request, decoder))),
                 Route.post("/api" + records, writes.around(RecordsApi::write)));
     }
 

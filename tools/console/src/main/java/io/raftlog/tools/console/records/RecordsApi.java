@@ -19,6 +19,7 @@ import io.raftlog.tools.admin.output.ErrorReport;
 import io.raftlog.tools.admin.output.Json;
 import io.raftlog.tools.admin.records.RecordLine;
 import io.raftlog.tools.admin.records.RecordPrinter;
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import io.raftlog.tools.admin.search.Hit;
 import io.raftlog.tools.admin.search.OffsetRange;
 import io.raftlog.tools.admin.search.TopicSearch;
@@ -57,7 +58,7 @@ final class RecordsApi {
 
     private RecordsApi() {}
 
-    static Response read(Request request) throws Exception {
+    static Response read(Request request, RecordDecoder decoder) throws Exception {
         requireOnly(request, List.of("where", "partition", "from", "to", "order", "limit", "cursor"));
         SearchForm form = SearchForm.of(request, "oldest");
         long limit = request.number("limit").orElse(DEFAULT_LIMIT);
@@ -66,7 +67,7 @@ final class RecordsApi {
         } else if (form.isLive()) {
             throw CommandFailure.usage("order must be oldest or newest", "to follow a topic, repeat with the cursor");
         }
-        TopicSearch.Page page = new TopicSearch(request.client(), Records.topic(request), MAX_RECORD_BYTES)
+        TopicSearch.Page page = new TopicSearch(request.client(), Records.topic(request), decoder, MAX_RECORD_BYTES)
                 .page(form.query(Instant.now()), request.param("cursor"), (int) limit);
         return new Response.Streamed(
                 JSONL, Map.of("Raftlog-Cursor", page.cursor(), "Raftlog-Remaining", "" + page.remaining()), out -> {

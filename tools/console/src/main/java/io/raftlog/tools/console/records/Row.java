@@ -31,7 +31,7 @@ public record Row(
         if (hit instanceof Hit.Skipped skipped) {
             return new Row(link, offsets, time, Rendered.full(null), Rendered.full(null), 0, skipped.reason());
         }
-        RecordView record = ((Hit.Match) hit).record();
+        RecordView record = ((Hit.Match) hit).decoded().record();
         return new Row(
                 link,
                 offsets,

@@ -87,8 +87,9 @@ public record SearchForm(String topic, String where, String partition, String fr
     }
 
     /** The command that prints the same records, though always oldest first. */
-    String command() {
+    String command(String schemaRegistry) {
         ShellCommand command = with(ShellCommand.of("consume", topic), "--where", where);
+        command = with(command, "--schema-registry", schemaRegistry);
         command = with(command, "--partition", partition);
         command = with(command, "--from", isLive() ? "end" : from);
         return with(command, "--to", isLive() ? "" : to.isEmpty() ? "end" : to).toString();

@@ -4,6 +4,7 @@ import io.raftlog.client.admin.Topic;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ErrorReport;
 import io.raftlog.tools.admin.records.ReadingRange;
+import io.raftlog.tools.admin.schema.RecordDecoder;
 import io.raftlog.tools.admin.search.OffsetRange;
 import io.raftlog.tools.admin.search.TopicSearch;
 import io.raftlog.tools.console.web.Links;
@@ -51,7 +52,7 @@ public record SearchPage(
         }
     }
 
-    static Response show(Request request) throws Exception {
+    static Response show(Request request, RecordDecoder decoder) throws Exception {
         Topic topic = Records.topic(request);
         SearchForm form = SearchForm.of(request, "newest");
         TopicSearch.Query query = null;
@@ -65,22 +66,23 @@ public record SearchPage(
         } catch (IllegalArgumentException e) {
             error = ErrorReport.of(CommandFailure.usage(String.valueOf(e.getMessage())));
         }
-        Rows rows = query == null ? null : rows(request, topic, form, query);
+        Rows rows = query == null ? null : rows(request, decoder, topic, form, query);
         var view = new SearchPage(form, topic.partitions().size(), request.mayChange(), rows, error);
-        return Response.page("Records", "records/search.jte", view, error == null ? form.command() : "")
+        return Response.page("Records", "records/search.jte", view, error == null ? form.command(decoder.url()) : "")
                 .under("Topics", "/topics")
                 .under(topic.name(), Links.to("topics", topic.name()));
     }
 
-    static Response moreRows(Request request) throws Exception {
+    static Response moreRows(Request request, RecordDecoder decoder) throws Exception {
         SearchForm form = SearchForm.of(request, "newest");
-        Rows rows = rows(request, Records.topic(request), form, form.query(Instant.now()));
+        Rows rows = rows(request, decoder, Records.topic(request), form, form.query(Instant.now()));
         return new Response.Fragment(form.isLive() ? "records/tail.jte" : "records/rows.jte", rows);
     }
 
     /** The server is stateless, so the counts of a search are in its link, beside the cursor. */
-    private static Rows rows(Request request, Topic topic, SearchForm form, TopicSearch.Query query) {
-        TopicSearch search = new TopicSearch(request.client(), topic);
+    private static Rows rows(
+            Request request, RecordDecoder decoder, Topic topic, SearchForm form, TopicSearch.Query query) {
+        TopicSearch search = new TopicSearch(request.client(), topic, decoder);
         String cursor = request.param("cursor");
         int wanted = (int)
                 Math.max(1, Math.min(ROWS_PER_CLICK, request.number("rows").orElse(ROWS_PER_CLICK)));
