@@ -44,7 +44,7 @@
   reason: a batch is one Raft entry, and compaction and raftlog's consumer hold all its records in memory
   matches:
     - {api: Produce, field: '.*-limit_records\b.*\.errorCode', kafka: NONE, raftlog: MESSAGE_TOO_LARGE, diverges: true}
-    - {api: CreateTopics|(Incremental)?AlterConfigs, request: 'max.message.bytes[^}]*value=\W*2147483647', field: '.*\.errorCode', raftlog: INVALID_CONFIG, diverges: true}
+    - {api: CreateTopics|AlterConfigs|IncrementalAlterConfigs, request: 'max.message.bytes[^}]*value=\W*2147483647', field: '.*\.errorCode', raftlog: INVALID_CONFIG, diverges: true}
 
 - subject: a batch larger than `segment.bytes`
   kafka: "`RECORD_LIST_TOO_LARGE`"
@@ -227,7 +227,7 @@
   raftlog: rejects both
   reason: acknowledged records would be lost
   matches:
-    - {api: CreateTopics|(Incremental)?AlterConfigs, request: '(?i)unclean.leader.election.enable[^}]*value=\W*true', field: '.*\.errorCode', raftlog: INVALID_CONFIG, diverges: true}
+    - {api: CreateTopics|AlterConfigs|IncrementalAlterConfigs, request: '(?i)unclean.leader.election.enable[^}]*value=\W*true', field: '.*\.errorCode', raftlog: INVALID_CONFIG, diverges: true}
 
 - subject: "`flush.*`, `local.retention.*`, `segment.jitter.ms`, …"
   kafka: applies them
