@@ -234,7 +234,7 @@ public final class Node implements AutoCloseable {
                 context.threads().bulk(),
                 consensus.reports()::report));
         context.notices().add(() -> logs.notices(context.images().latest()));
-        storage.state().watchPeers(consensus.liveness()::producerLimit);
+        storage.state().watchPeers(consensus.liveness()::producerPressure);
         storage.state().watchBusy(consensus::busyPartitions);
         measureBudgets(context, consensus, coordinator);
         Recovery recovery = Recovery.start(context, storage, consensus);

@@ -63,6 +63,8 @@ import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.broker.transaction.TransactionMarkers;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.format.Format;
+import io.raftlog.metadata.access.UserShare;
+import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.ListenerInfo;
@@ -249,7 +251,7 @@ record Serving(
                         kafkaAddresses,
                         clientAddresses,
                         Format.NEWEST_LEVEL,
-                        storage.state().ownProducerLimit(),
+                        storage.state().producers().pressure(),
                         storage.state().fullPartitions(),
                         new NodeCondition(
                                 storage.space().low(),
@@ -549,7 +551,16 @@ record Serving(
                 enlist -> TransactionCapacity.checkEnlist(
                         node.images().transactions(), node.config().transactions(), enlist),
                 (partition, producerId) -> storage.state()
-                        .transactionRefusal(storage.replicas(), consensus.liveness()::isFull, partition, producerId));
+                        .transactionRefusal(
+                                storage.replicas(),
+                                consensus.liveness()::isFull,
+                                partition,
+                                producerId,
+                                node.images()
+                                        .transactions()
+                                        .ofProducer(producerId)
+                                        .map(Transaction::owner)
+                                        .orElse(UserShare.NO_OWNER)));
         TransactionMarkers markers = new TransactionMarkers(
                 node.images(), storage.replicas(), recovery.orphans(), coordinator::endTransaction, commands, clock);
         PeriodicTask marking = node.resources().add(node.tasks().create("transactions", markers::pass));

@@ -70,14 +70,13 @@ record Storage(
         // The indexes get half of the heap share. The other half is for the segment objects.
         var indexes = new IndexBudget(HeapShare.SEGMENTS.bytes() / 2);
         var state = new ReplicaStateLimits(
-                config.limits().producersPerPartition(),
                 config.maintenance().producerIdExpiration(),
                 Runtime.getRuntime().maxMemory());
         OpenReplicas replicas = new OpenReplicas(
                 directory,
                 new PartitionReplica.Settings(
                         new LogSettings(config.storage().segmentBytes(), INDEX_INTERVAL_BYTES, files, indexes),
-                        state::producerLimit),
+                        state.producers()::throttleOf),
                 node.threads().commits(),
                 new PartitionReplica.Seeds(new SeedReceiver(node.peerPort(), SeedSender.PARTITIONS), space, downloads),
                 node.meter());
@@ -90,7 +89,7 @@ record Storage(
                     return INDEX_BUDGET_INTERVAL;
                 }))
                 .wake();
-        node.measure(HeapShare.PRODUCERS, state::producerBytes);
+        node.measure(HeapShare.PRODUCERS, state.producers()::usedBytes);
         node.watch(
                 HeapShare.ABORTED_TRANSACTIONS,
                 state::abortedBytes,

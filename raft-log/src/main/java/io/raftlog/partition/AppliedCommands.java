@@ -1,7 +1,7 @@
 package io.raftlog.partition;
 
 import io.raftlog.raft.EntryPosition;
-import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -86,20 +86,30 @@ final class AppliedCommands {
         return EpochStart.byOffset(state.epochs());
     }
 
-    synchronized List<PartitionCheckpoint.Producer> producers() {
-        return state.producers();
+    synchronized PartitionState speculativeCopy(InFlightProducers producers) {
+        return state.copyWith(producers);
+    }
+
+    /** A copy of the producers, so that a scan does not block the apply thread. */
+    synchronized ProducerTable producers() {
+        return state.producers().copy();
+    }
+
+    /** A copy of one producer's state; null if there is none. */
+    synchronized @Nullable ProducerSequence producer(long producerId) {
+        return state.producers().get(producerId);
     }
 
     synchronized int producerCount() {
-        return state.producerCount();
+        return state.producers().size();
     }
 
-    synchronized boolean hasProducer(long producerId) {
-        return state.hasProducer(producerId);
+    synchronized Map<String, Long> producerBytes() {
+        return state.producers().heapBytes();
     }
 
-    synchronized boolean hasProducersIdleSince(long offset) {
-        return state.hasProducersIdleSince(offset);
+    boolean hasProducersIdleSince(long offset) {
+        return producers().anyMatch(producer -> producer.isIdleSince(offset));
     }
 
     long nextOffset() {

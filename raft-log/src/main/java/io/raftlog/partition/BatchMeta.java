@@ -1,5 +1,7 @@
 package io.raftlog.partition;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.TransactionMarker;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param producerId -1 for a batch without idempotence; epoch and sequence are then -1 too
  * @param baseSequence sequence number of the first record; -1 for a transaction marker or without idempotence
  * @param transaction the batch's role in its transaction; null if the batch is not transactional
+ * @param owner the principal that the producer's state counts for from this batch on; empty if that does not change
  */
 public record BatchMeta(
         int sizeBytes,
@@ -25,7 +28,11 @@ public record BatchMeta(
         long producerId,
         short producerEpoch,
         int baseSequence,
-        @Nullable TransactionPart transaction) {
+        @Nullable TransactionPart transaction,
+        String owner) {
+
+    /** Longer principals are truncated, so that a command has room for many batches. */
+    private static final int MAX_OWNER_CHARS = 256;
 
     public BatchMeta {
         if (sizeBytes <= 0 || count <= 0) {
@@ -42,7 +49,7 @@ public record BatchMeta(
             long producerId,
             short producerEpoch,
             int baseSequence) {
-        this(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, baseSequence, null);
+        this(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, baseSequence, null, "");
     }
 
     static BatchMeta of(RecordBatch batch) {
@@ -69,12 +76,26 @@ public record BatchMeta(
     }
 
     BatchMeta in(@Nullable TransactionPart part) {
-        return new BatchMeta(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, baseSequence, part);
+        return new BatchMeta(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, baseSequence, part, owner);
+    }
+
+    BatchMeta ownedBy(String principal) {
+        return new BatchMeta(
+                sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, baseSequence, transaction, principal);
+    }
+
+    /** Returns the name under which a partition stores a principal as an owner. */
+    public static String ownerName(String principal) {
+        return new String(
+                principal
+                        .substring(0, Math.min(principal.length(), MAX_OWNER_CHARS))
+                        .getBytes(UTF_8),
+                UTF_8);
     }
 
     /** Returns a copy of this metadata with base sequence 0. */
     BatchMeta atSequenceZero() {
-        return new BatchMeta(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, 0, transaction);
+        return new BatchMeta(sizeBytes, count, crc, maxTimestamp, producerId, producerEpoch, 0, transaction, owner);
     }
 
     /** The transaction marker of a control batch; null for a batch with records. */

@@ -16,8 +16,8 @@ import java.util.Optional;
 public final class CheckpointFile {
     public static final String NAME = "checkpoint";
 
-    /** The ASCII bytes {@code RLPC}, for "raftlog partition checkpoint". */
-    private static final int MAGIC = 0x524C5043;
+    /** The ASCII bytes {@code RLCP}, for "raftlog checkpoint". */
+    private static final int MAGIC = 0x524C4350;
 
     private final ChecksummedFile file;
 

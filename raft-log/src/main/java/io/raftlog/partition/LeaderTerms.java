@@ -92,10 +92,9 @@ final class LeaderTerms {
         files.get().writes().settleEnd(appliedIndex, applied.nextOffset());
         leader = new PartitionLeader(
                 ofTerm,
-                applied.stateCopy(),
+                applied,
                 group.get(),
                 limits,
-                () -> files.get().applied().logStartOffset(),
                 executor,
                 () -> settle(ofTerm),
                 new ProposalPacer(System::nanoTime));

@@ -18,9 +18,9 @@ import java.util.concurrent.CompletableFuture;
 public interface LocalPartition {
     PartitionId id();
 
-    List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches);
+    List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches, String owner);
 
-    CompletableFuture<AppendResult> append(ByteBuffer batch, long number);
+    CompletableFuture<AppendResult> append(ByteBuffer batch, long number, String owner);
 
     CompletableFuture<AppendResult> end(TransactionEnd end);
 
@@ -80,8 +80,11 @@ public interface LocalPartition {
     /** See {@link PartitionState#epochAt}. */
     int epochAt(long offset, int leaderEpoch);
 
-    /** Returns the partition's producer states, ordered from the least to the most recent append. */
-    List<PartitionCheckpoint.Producer> producers();
+    /**
+     * Returns all producers with an open transaction and the most recent of the others, ordered from the least to the
+     * most recent append.
+     */
+    List<ActiveProducer> producers(int maxOthers);
 
     /** The Raft term in which this replica leads; 0 if it does not. */
     int leadingEpoch();

@@ -8,6 +8,8 @@ import io.raftlog.log.SegmentInfo;
 import io.raftlog.log.compaction.CleaningResult;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
+import io.raftlog.raft.RaftGroupHandle;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -63,7 +65,8 @@ public final class LogMaintainer {
     private final PartitionStateMachine machine;
     private final LongFunction<CompletableFuture<AppendResult>> advance;
     private final LongSupplier firstReplicatedOffset;
-    private final ProducerExpiration producerExpiration;
+    private final ProducerExpiration producerExpiration = new ProducerExpiration();
+    private CompletableFuture<?> expiring = CompletableFuture.completedFuture(null);
     private volatile @Nullable LogPolicy policy;
     private volatile int segmentLimit = Integer.MAX_VALUE;
     /** The cached compaction progress; null until it is first loaded or updated. */
@@ -101,7 +104,6 @@ public final class LogMaintainer {
         this.machine = machine;
         this.advance = advance;
         this.firstReplicatedOffset = firstReplicatedOffset;
-        this.producerExpiration = new ProducerExpiration(id, machine);
     }
 
     /** Sets the retention and compaction policy. Before the first call nothing is deleted or compacted. */
@@ -201,11 +203,26 @@ public final class LogMaintainer {
      * call it.
      *
      * @param nowNanos {@link System#nanoTime}
-     * @param scarce whether a node is short of memory for producer state; producers then expire after a shorter idle
-     *     time
+     * @param pressure from 0 to 1; shortens the idle time, down to {@link ProducerExpiration#RETRY_WINDOW}
      */
-    public void expireProducers(long nowNanos, Duration idleTime, boolean scarce) {
-        producerExpiration.check(nowNanos, idleTime, scarce);
+    public void expireProducers(long nowNanos, Duration idleTime, double pressure) {
+        producerExpiration.sample(nowNanos, machine.applied().nextOffset(), idleTime);
+        PartitionLeader leader = machine.leader();
+        if (leader != null && expiring.isDone()) {
+            producerExpiration
+                    .due(nowNanos, machine.applied(), idleTime, pressure)
+                    .ifPresent(offset -> expire(new ForgetProducers(leader.term(), offset)));
+        }
+    }
+
+    private void expire(ForgetProducers command) {
+        RaftGroupHandle group = machine.group();
+        expiring = group.propose(PartitionLogCommandCodec.encode(command, group.clusterLevel()), List.of())
+                .whenComplete((reply, failure) -> {
+                    if (failure != null) {
+                        LOG.debug("partition {}: idle producers did not expire; will retry", id, failure);
+                    }
+                });
     }
 
     private void advanceStart(long from, long to) {

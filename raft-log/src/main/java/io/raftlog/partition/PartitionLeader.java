@@ -2,7 +2,6 @@ package io.raftlog.partition;
 
 import io.raftlog.common.Futures;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
-import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.ProposalRejectedException;
@@ -15,11 +14,10 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntSupplier;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,14 +35,8 @@ final class PartitionLeader {
     /**
      * @param maxEntryBytes largest total size of several batches in one entry; a larger batch gets an entry of its own
      * @param maxEntries largest number of entries in flight
-     * @param maxProducers the maximum number of producers to keep state for; batches of additional producers are
-     *     refused
      */
-    record Limits(int maxEntryBytes, int maxEntries, IntSupplier maxProducers) {
-        Limits(int maxEntryBytes, int maxEntries, int maxProducers) {
-            this(maxEntryBytes, maxEntries, () -> maxProducers);
-        }
-    }
+    record Limits(int maxEntryBytes, int maxEntries, ProducerThrottle producers) {}
 
     /**
      * @param bytes the batch's original buffer. It is not wrapped in a read-only view, because the bytes of such a view
@@ -58,10 +50,11 @@ final class PartitionLeader {
             CompletableFuture<AppendResult> future) {}
 
     private final long term;
+    private final AppliedCommands applied;
+    private final InFlightProducers producers;
     private final PartitionState speculative;
     private final RaftGroupHandle group;
     private final Limits limits;
-    private final LongSupplier logStartOffset;
     private final Executor executor;
     private final Runnable onFailure;
     private final ProposalPacer pacer;
@@ -80,7 +73,7 @@ final class PartitionLeader {
     private boolean ended;
 
     /**
-     * @param speculative a copy of the applied state, which this object now owns
+     * @param applied the applied state, which must include every entry proposed so far
      * @param executor proposes the next entry after the previous one completes, so that Ratis' callback thread does not
      *     block
      * @param onFailure called once, when a proposal fails
@@ -88,18 +81,18 @@ final class PartitionLeader {
      */
     PartitionLeader(
             long term,
-            PartitionState speculative,
+            AppliedCommands applied,
             RaftGroupHandle group,
             Limits limits,
-            LongSupplier logStartOffset,
             Executor executor,
             Runnable onFailure,
             ProposalPacer pacer) {
         this.term = term;
-        this.speculative = speculative;
+        this.applied = applied;
+        this.producers = new InFlightProducers(applied);
+        this.speculative = applied.speculativeCopy(producers);
         this.group = group;
         this.limits = limits;
-        this.logStartOffset = logStartOffset;
         this.executor = executor;
         this.onFailure = onFailure;
         this.pacer = pacer;
@@ -109,20 +102,12 @@ final class PartitionLeader {
         return term;
     }
 
-    /**
-     * Removes expired producers from the speculative state (the applied state plus the proposals in flight), after the
-     * command that expires them was applied.
-     */
-    synchronized void expired(ForgetProducers applied) {
-        speculative.evolve(applied);
-    }
-
     /** @param batches buffers that each hold exactly one batch; they must not be changed afterwards */
-    List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches) {
+    List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches, String owner) {
         List<CompletableFuture<AppendResult>> futures = new ArrayList<>(batches.size());
         try {
             for (ByteBuffer bytes : batches) {
-                futures.add(admit(RecordBatch.of(bytes), bytes, null));
+                futures.add(admit(RecordBatch.of(bytes), bytes, null, owner));
             }
         } finally {
             // If a later buffer is invalid, the batches admitted before it must still be proposed.
@@ -137,9 +122,9 @@ final class PartitionLeader {
      * @param batch a buffer with exactly one batch; it must not be changed afterwards
      * @param number identifies the transaction among those of the producer; see {@link TransactionPart}
      */
-    CompletableFuture<AppendResult> append(ByteBuffer batch, long number) {
+    CompletableFuture<AppendResult> append(ByteBuffer batch, long number, String owner) {
         try {
-            return admit(RecordBatch.of(batch), batch, new TransactionPart(number, null));
+            return admit(RecordBatch.of(batch), batch, new TransactionPart(number, null), owner);
         } finally {
             proposeWaiting();
         }
@@ -158,7 +143,8 @@ final class PartitionLeader {
             TransactionMarker marker = speculative.markerFor(end.producerId(), end.committed());
             ByteBuffer bytes = marker.toBatch(end.producerId(), end.producerEpoch(), end.timestampMs());
             RecordBatch batch = RecordBatch.of(bytes);
-            future = enqueue(BatchMeta.of(batch).in(new TransactionPart(end.number(), marker)), batch, bytes);
+            BatchMeta meta = BatchMeta.of(batch).in(new TransactionPart(end.number(), marker));
+            future = enqueue(claimed(meta, producers.get(end.producerId()), end.owner()), batch, bytes);
         }
         proposeWaiting();
         return future;
@@ -177,7 +163,7 @@ final class PartitionLeader {
     }
 
     private CompletableFuture<AppendResult> admit(
-            RecordBatch batch, ByteBuffer bytes, @Nullable TransactionPart transaction) {
+            RecordBatch batch, ByteBuffer bytes, @Nullable TransactionPart transaction, String owner) {
         if (batch.isTransactional() != (transaction != null)) {
             return refused(
                     ErrorCode.INVALID_TRANSACTION_STATE, "the batch's transactional flag does not match the request");
@@ -191,9 +177,10 @@ final class PartitionLeader {
             if (meta.sizeBytes() > RecordBatch.MAX_BYTES) {
                 return tooLarge(meta.sizeBytes());
             }
-            Admission admission = decide(meta);
+            ProducerSequence producer = meta.idempotent() ? producers.get(meta.producerId()) : null;
+            Admission admission = decide(meta, producer, owner);
             if (!(admission instanceof Admission.Refused refusal)) {
-                return accept(admission, meta, batch, bytes);
+                return accept(admission, claimed(meta, producer, owner), batch, bytes);
             }
             refused = refusal;
         }
@@ -201,25 +188,30 @@ final class PartitionLeader {
     }
 
     /** Decides whether to admit a batch. The caller must hold the lock. */
-    private Admission decide(BatchMeta batch) {
+    private Admission decide(BatchMeta batch, @Nullable ProducerSequence producer, String owner) {
         Admission admission = speculative.decide(unknown.resumes(batch) ? batch.atSequenceZero() : batch);
         if (admission instanceof Admission.Refused refusal && refusal.refusal().code() == ErrorCode.UNKNOWN_PRODUCER) {
             unknown.refused(batch);
-        } else if (batch.idempotent() && isFull() && !speculative.hasProducer(batch.producerId())) {
-            // Refuse the new producer instead of evicting another: a retry of the evicted producer could be appended
-            // twice.
-            return new Admission.Refused(
-                    new Refusal(
-                            ErrorCode.LIMIT_EXCEEDED,
-                            "the partition has state for " + speculative.producerCount()
-                                    + " producers, the limit; idle ones expire after 15 minutes",
-                            "reuse producers instead of creating new ones, or raise partition.max.producers or the heap on every node"));
+        } else if (admission instanceof Admission.Accepted
+                && batch.idempotent()
+                && (producer == null || producer.growsBy(batch))) {
+            Optional<Refusal> throttled = limits.producers().tryAcquire(owner, producer == null);
+            if (throttled.isPresent()) {
+                // The producer must not resume with a later batch, which would overtake this one.
+                unknown.refused(batch);
+                return new Admission.Refused(throttled.get());
+            }
         }
         return admission;
     }
 
-    private boolean isFull() {
-        return speculative.producerCount() >= limits.maxProducers().getAsInt();
+    /** Adds the owner to a batch whose producer has none yet, so that only a producer's first batch replicates it. */
+    private static BatchMeta claimed(BatchMeta batch, @Nullable ProducerSequence producer, String owner) {
+        return !owner.isEmpty()
+                        && batch.idempotent()
+                        && (producer == null || producer.owner().isEmpty())
+                ? batch.ownedBy(BatchMeta.ownerName(owner))
+                : batch;
     }
 
     /**
@@ -272,7 +264,7 @@ final class PartitionLeader {
         PendingBatch original = pending.get(baseOffset);
         if (original == null) {
             return CompletableFuture.completedFuture(
-                    new AppendResult.Appended(baseOffset, true, logStartOffset.getAsLong()));
+                    new AppendResult.Appended(baseOffset, true, applied.logStartOffset()));
         }
         return original.future()
                 .thenApply(result -> result instanceof AppendResult.Appended appended
@@ -372,6 +364,7 @@ final class PartitionLeader {
         synchronized (this) {
             entriesInFlight--;
             pacer.settled();
+            producers.removeApplied();
             for (PendingBatch batch : entry) {
                 pending.remove(batch.baseOffset());
             }
@@ -380,7 +373,7 @@ final class PartitionLeader {
         if (more) {
             executor.execute(this::proposeWaiting);
         }
-        long logStart = logStartOffset.getAsLong();
+        long logStart = applied.logStartOffset();
         for (PendingBatch batch : entry) {
             batch.future()
                     .complete(new AppendResult.Appended(

@@ -1,5 +1,7 @@
 package io.raftlog.partition;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.raftlog.format.Format;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
@@ -16,16 +18,18 @@ import java.util.List;
  * such as {@code batches} is the length of the list that follows:
  *
  * <pre>
- *   version 1 | kind 1 | term 8 | append:  base offset 8 | batches 4 | batch… | part…
+ *   version 1 | kind 1 | term 8 | append:  base offset 8 | batches 4 | batch… | part… | owner…
  *                               | advance: offset 8
  *                               | barrier: nothing
  *                               | forget:  offset 8
  *   batch:  size 4 | count 4 | crc 4 | max timestamp 8 | producer id 8 | producer epoch 2 | base sequence 4
  *   part:   index of the batch in the list above 4 | number 8 | kind 1 | first offset 8 | last stable offset 8
  *           kind: 0 records, 1 commit, 2 abort; the two offsets are 0 for records
+ *   owner:  complement of the batch's index 4 | length 2 | principal in UTF-8
  * </pre>
  *
- * Each batch of a transaction has a part. The versions are those of {@link Format#PARTITION_COMMAND}.
+ * Each batch of a transaction has a part. An owner begins with a negative number, unlike a part. The versions are
+ * those of {@link Format#PARTITION_COMMAND}.
  */
 final class PartitionLogCommandCodec {
 
@@ -39,17 +43,20 @@ final class PartitionLogCommandCodec {
     private static final int PREFIX_BYTES = 1 + 1 + Long.BYTES;
     private static final int BATCH_BYTES = 4 + 4 + 4 + 8 + 8 + 2 + 4;
     private static final int PART_BYTES = 4 + 8 + 1 + 8 + 8;
+    private static final int OWNER_BYTES = 4 + 2;
     static final int MAX_COMMAND_BYTES = 128 << 10;
     /** The maximum number of bytes that the metadata of all batches may take in one command; see {@link #sizeOf}. */
     static final int MAX_BATCHES_BYTES = MAX_COMMAND_BYTES - PREFIX_BYTES - Long.BYTES - Integer.BYTES;
-    /** Largest number of batches in one command, if none is in a transaction. */
+    /** Largest number of batches in one command, if none has a transaction or an owner. */
     static final int MAX_BATCHES = MAX_BATCHES_BYTES / BATCH_BYTES;
 
     private PartitionLogCommandCodec() {}
 
     /** Bytes that a batch takes in a command. */
     static int sizeOf(BatchMeta batch) {
-        return BATCH_BYTES + (batch.transaction() == null ? 0 : PART_BYTES);
+        return BATCH_BYTES
+                + (batch.transaction() == null ? 0 : PART_BYTES)
+                + (batch.owner().isEmpty() ? 0 : OWNER_BYTES + batch.owner().getBytes(UTF_8).length);
     }
 
     /** @param clusterLevel the current cluster level, which selects a format that all replicas can read */
@@ -70,6 +77,7 @@ final class PartitionLogCommandCodec {
                 out.putLong(append.baseOffset()).putInt(append.batches().size());
                 append.batches().forEach(batch -> put(out, batch));
                 putParts(out, append.batches());
+                putOwners(out, append.batches());
                 return out.flip();
             }
 
@@ -125,6 +133,15 @@ final class PartitionLogCommandCodec {
         }
     }
 
+    private static void putOwners(ByteBuffer out, List<BatchMeta> batches) {
+        for (int i = 0; i < batches.size(); i++) {
+            if (!batches.get(i).owner().isEmpty()) {
+                byte[] owner = batches.get(i).owner().getBytes(UTF_8);
+                out.putInt(~i).putShort((short) owner.length).put(owner);
+            }
+        }
+    }
+
     /**
      * Decodes a command.
      *
@@ -170,13 +187,14 @@ final class PartitionLogCommandCodec {
                     in.getInt(), in.getInt(), in.getInt(), in.getLong(), in.getLong(), in.getShort(), in.getInt()));
         }
         readParts(in, batches);
+        readOwners(in, batches);
         return new AppendBatches(term, baseOffset, batches);
     }
 
     private static void readParts(ByteBuffer in, List<BatchMeta> batches) {
-        while (in.remaining() >= PART_BYTES) {
+        while (in.remaining() >= PART_BYTES && in.getInt(in.position()) >= 0) {
             int index = in.getInt();
-            if (index < 0 || index >= batches.size()) {
+            if (index >= batches.size()) {
                 throw new IllegalArgumentException(
                         "partition command with a transaction of batch " + index + ", of " + batches.size());
             }
@@ -190,6 +208,19 @@ final class PartitionLogCommandCodec {
                 default -> throw new IllegalArgumentException("batch of unknown kind " + kind + " in a transaction");
             };
             batches.set(index, batches.get(index).in(new TransactionPart(number, marker)));
+        }
+    }
+
+    private static void readOwners(ByteBuffer in, List<BatchMeta> batches) {
+        while (in.remaining() >= OWNER_BYTES) {
+            int index = ~in.getInt();
+            byte[] owner = new byte[Short.toUnsignedInt(in.getShort())];
+            if (index < 0 || index >= batches.size() || owner.length == 0) {
+                throw new IllegalArgumentException(
+                        "partition command with a malformed owner of batch " + index + ", of " + batches.size());
+            }
+            in.get(owner);
+            batches.set(index, batches.get(index).ownedBy(new String(owner, UTF_8)));
         }
     }
 }

@@ -29,12 +29,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,13 +44,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. No method blocks for longer than a read from disk.
  */
 public final class PartitionReplica implements LocalPartition {
-    /**
-     * @param maxProducers the maximum number of producers to keep state for; batches of additional producers are
-     *     refused
-     */
-    public record Settings(LogSettings log, IntSupplier maxProducers) {
-        public Settings(int segmentBytes, int indexIntervalBytes, int maxProducers) {
-            this(new LogSettings(segmentBytes, indexIntervalBytes), () -> maxProducers);
+    /** @param producers supplies the throttle of each partition */
+    public record Settings(LogSettings log, Function<PartitionId, ProducerThrottle> producers) {
+        public Settings(int segmentBytes, int indexIntervalBytes) {
+            this(new LogSettings(segmentBytes, indexIntervalBytes), id -> ProducerThrottle.NONE);
         }
     }
 
@@ -144,7 +141,8 @@ public final class PartitionReplica implements LocalPartition {
     private static PartitionReplica open(
             PartitionId id, Path directory, Settings settings, Executor executor, Disk disk, @Nullable ReplicaSeed seed)
             throws IOException {
-        var limits = new PartitionLeader.Limits(MAX_ENTRY_BYTES, MAX_ENTRIES_IN_FLIGHT, settings.maxProducers());
+        var limits = new PartitionLeader.Limits(
+                MAX_ENTRY_BYTES, MAX_ENTRIES_IN_FLIGHT, settings.producers().apply(id));
         var files = OpenFiles.open(directory, settings.log(), disk);
         return new PartitionReplica(id, new PartitionStateMachine(id, files, limits, executor, seed));
     }
@@ -169,15 +167,16 @@ public final class PartitionReplica implements LocalPartition {
      * queued. Appends from the same thread are ordered.
      *
      * @param batches buffers that each hold exactly one batch; a buffer must not be changed until its future completes
+     * @param owner the principal whose share of the heap new producers count for; empty for none
      * @return a future for each batch; some batches may be refused and others appended
      */
     @Override
-    public List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches) {
+    public List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches, String owner) {
         PartitionLeader leader = machine.leader();
         return leader == null
                 ? Collections.nCopies(
                         batches.size(), CompletableFuture.completedFuture(new AppendResult.Refused(notLeader())))
-                : leader.append(batches);
+                : leader.append(batches, owner);
     }
 
     /**
@@ -189,20 +188,20 @@ public final class PartitionReplica implements LocalPartition {
         return asLeader(leader -> leader.refuse(batch, refusal));
     }
 
-    /** {@link #append(List)} with a single batch. */
+    /** {@link #append(List, String)} with a single batch and no owner. */
     public CompletableFuture<AppendResult> append(ByteBuffer batch) {
-        return append(List.of(batch)).get(0);
+        return append(List.of(batch), "").get(0);
     }
 
     /**
      * Appends a validated batch of a producer's transaction.
      *
-     * @param batch a buffer with exactly one batch, as for {@link #append(List)}
+     * @param batch a buffer with exactly one batch, as for {@link #append(List, String)}
      * @param number the number that identifies the transaction among those of its producer; see {@link TransactionPart}
      */
     @Override
-    public CompletableFuture<AppendResult> append(ByteBuffer batch, long number) {
-        return asLeader(leader -> leader.append(batch, number));
+    public CompletableFuture<AppendResult> append(ByteBuffer batch, long number, String owner) {
+        return asLeader(leader -> leader.append(batch, number, owner));
     }
 
     /** Ends a producer's transaction with a marker; does nothing if the transaction has already ended. */
@@ -442,8 +441,8 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     @Override
-    public List<PartitionCheckpoint.Producer> producers() {
-        return machine.applied().producers();
+    public List<ActiveProducer> producers(int maxOthers) {
+        return machine.applied().producers().describe(maxOthers);
     }
 
     @Override
@@ -567,11 +566,11 @@ public final class PartitionReplica implements LocalPartition {
 
     /** Whether this replica has state for the producer. */
     public boolean hasProducer(long producerId) {
-        return machine.applied().hasProducer(producerId);
+        return machine.applied().producer(producerId) != null;
     }
 
-    /** The number of producers that this replica has state for. */
-    public int producerCount() {
-        return machine.applied().producerCount();
+    /** The heap bytes of this replica's producer state, by {@link BatchMeta#ownerName}. */
+    public Map<String, Long> producerBytes() {
+        return machine.applied().producerBytes();
     }
 }

@@ -7,13 +7,13 @@ import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.TransactionMarker;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,40 +27,44 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe.
  */
 final class PartitionState {
-    /** The producers by ID, in the order of their latest append, oldest first. */
-    private final Map<Long, ProducerSequence> producers;
+    private final ProducerStore producers;
     /** Leader epochs with records in the log, oldest first. */
     private final List<EpochStart> epochs;
     /** First offsets of the open transactions. */
-    private final NavigableSet<Long> openTransactions = new TreeSet<>();
+    private final NavigableSet<Long> openTransactions;
 
     private long nextOffset;
     private long logStartOffset;
 
     PartitionState() {
-        this(new LinkedHashMap<>(), new ArrayList<>(), 0, 0);
+        this(new ProducerTable(), List.of(), List.of(), 0, 0);
     }
 
     private PartitionState(
-            Map<Long, ProducerSequence> producers, List<EpochStart> epochs, long nextOffset, long logStartOffset) {
+            ProducerStore producers,
+            List<EpochStart> epochs,
+            Collection<Long> openTransactions,
+            long nextOffset,
+            long logStartOffset) {
         this.producers = producers;
-        this.epochs = epochs;
+        this.epochs = new ArrayList<>(epochs);
+        this.openTransactions = new TreeSet<>(openTransactions);
         this.nextOffset = nextOffset;
         this.logStartOffset = logStartOffset;
-        for (ProducerSequence producer : producers.values()) {
-            LatestTransaction latest = producer.transaction();
-            if (latest != null && latest.open()) {
-                openTransactions.add(latest.firstOffset());
-            }
-        }
     }
 
     /** Restores the state from a checkpoint. */
     static PartitionState of(PartitionCheckpoint checkpoint) {
-        var producers = new LinkedHashMap<Long, ProducerSequence>();
-        checkpoint.producers().forEach(producer -> producers.put(producer.id(), ProducerSequence.of(producer)));
+        List<Long> open = checkpoint.producers().describe(0).stream()
+                .flatMap(producer -> Stream.ofNullable(producer.transaction()))
+                .map(LatestTransaction::firstOffset)
+                .toList();
         return new PartitionState(
-                producers, new ArrayList<>(checkpoint.epochs()), checkpoint.nextOffset(), checkpoint.logStartOffset());
+                checkpoint.producers().copy(),
+                checkpoint.epochs(),
+                open,
+                checkpoint.nextOffset(),
+                checkpoint.logStartOffset());
     }
 
     /** @param applied the last entry applied to this state */
@@ -68,17 +72,21 @@ final class PartitionState {
         return new PartitionCheckpoint(applied, nextOffset, logStartOffset, epochs, producers());
     }
 
-    /** The producers, in the order of their latest append, oldest first. */
-    List<PartitionCheckpoint.Producer> producers() {
-        return producers.entrySet().stream()
-                .map(producer -> producer.getValue().checkpoint(producer.getKey()))
-                .toList();
+    /** All producers. Only the applied state can list them. */
+    ProducerTable producers() {
+        if (producers instanceof ProducerTable all) {
+            return all;
+        }
+        throw new IllegalStateException("the speculative state stores only the producers in flight");
     }
 
     PartitionState copy() {
-        var copied = new LinkedHashMap<Long, ProducerSequence>();
-        producers.forEach((id, sequence) -> copied.put(id, sequence.copy()));
-        return new PartitionState(copied, new ArrayList<>(epochs), nextOffset, logStartOffset);
+        return copyWith(producers().copy());
+    }
+
+    /** @param store has the same producers as this state */
+    PartitionState copyWith(ProducerStore store) {
+        return new PartitionState(store, epochs, openTransactions, nextOffset, logStartOffset);
     }
 
     /** Offset of the next record. */
@@ -154,10 +162,6 @@ final class PartitionState {
         return batch.baseSequence() == 0 ? Admission.ACCEPTED : ProducerSequence.unknown(batch);
     }
 
-    boolean hasProducer(long producerId) {
-        return producers.containsKey(producerId);
-    }
-
     /**
      * Decides whether a marker must be appended to end a transaction, without changing the state. A transaction without
      * records in this partition also gets a marker, which fences its late batches.
@@ -183,24 +187,6 @@ final class PartitionState {
                 .findFirst()
                 .orElse(nextOffset + 1);
         return new TransactionMarker(committed, first, stable);
-    }
-
-    int producerCount() {
-        return producers.size();
-    }
-
-    /**
-     * Whether any producer may expire. A producer may expire if it has no open transaction and all its batches are
-     * below {@code offset}.
-     */
-    boolean hasProducersIdleSince(long offset) {
-        // The producers are ordered by their latest append, oldest first. So if the first one without an open
-        // transaction is not idle, no later one is.
-        return producers.values().stream()
-                .filter(producer -> !producer.isOpen())
-                .findFirst()
-                .filter(producer -> producer.isIdleSince(offset))
-                .isPresent();
     }
 
     /**
@@ -234,7 +220,7 @@ final class PartitionState {
 
             @Override
             public PartitionState forgetProducers(ForgetProducers forget) {
-                producers.values().removeIf(producer -> producer.isIdleSince(forget.belowOffset()));
+                producers().removeIf(producer -> producer.isIdleSince(forget.belowOffset()));
                 return PartitionState.this;
             }
         });
@@ -255,7 +241,7 @@ final class PartitionState {
 
     private void append(BatchMeta batch) {
         if (batch.idempotent()) {
-            ProducerSequence sequence = producers.remove(batch.producerId());
+            ProducerSequence sequence = producers.get(batch.producerId());
             if (sequence == null) {
                 sequence = new ProducerSequence(batch.producerEpoch());
             }
@@ -265,6 +251,7 @@ final class PartitionState {
             } else {
                 sequence.append(batch, nextOffset);
             }
+            sequence.claim(batch.owner());
             producers.put(batch.producerId(), sequence);
         }
         nextOffset += batch.count();
@@ -291,11 +278,7 @@ final class PartitionState {
                 && nextOffset == that.nextOffset
                 && logStartOffset == that.logStartOffset
                 && epochs.equals(that.epochs)
-                // Producer order is part of the state, because checkpoints list the producers in this order.
-                && Map.copyOf(producers).equals(Map.copyOf(that.producers))
-                && producers.keySet().stream()
-                        .toList()
-                        .equals(that.producers.keySet().stream().toList());
+                && producers.equals(that.producers);
     }
 
     @Override

@@ -1,91 +1,64 @@
 package io.raftlog.partition;
 
-import io.raftlog.model.PartitionId;
-import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
-import io.raftlog.raft.RaftGroupHandle;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Expires producers that have been idle for too long (Kafka's {@code producer.id.expiration.ms}). Each replica samples
+ * Finds producers that have been idle for too long (Kafka's {@code producer.id.expiration.ms}). Each replica samples
  * the log's end offset over time. From its own samples, the leader finds the offset below which all records are older
  * than the idle time. It replicates only that offset, so producer state never depends on the replicas' clocks. Samples
  * are lost in a restart: a producer may then expire late, but never early.
  *
- * <p>Confined to one thread at a time.
+ * <p>Pure: the caller passes the time, from a monotonic clock. Confined to one thread at a time.
  */
-final class ProducerExpiration {
-    private static final Logger LOG = LoggerFactory.getLogger(ProducerExpiration.class);
-    /**
-     * The idle time after which producers expire if memory is scarce, or if a partition has more than
-     * {@link #MANY_PRODUCERS}. Most producers of such a partition are short-lived, like {@code raftlog produce}. The
-     * time is safe, because clients stop retrying much sooner.
-     */
-    static final Duration SHORT_IDLE_TIME = Duration.ofMinutes(15);
+public final class ProducerExpiration {
+    /** The idle time before which no producer is evicted. Clients stop retrying much sooner by default. */
+    public static final Duration RETRY_WINDOW = Duration.ofMinutes(15);
 
-    static final int MANY_PRODUCERS = 8_192;
+    /** A partition with more producers keeps them only for the retry window, because each checkpoint writes them all. */
+    static final int MANY_PRODUCERS = 65_536;
 
     private static final int SAMPLES_PER_IDLE_TIME = 8;
 
-    private final PartitionId id;
-    private final PartitionStateMachine machine;
     private @Nullable LogEndHistory history;
-    private CompletableFuture<?> proposed = CompletableFuture.completedFuture(null);
+    /** No producer is idle since this offset, so the producers need no scan until a higher one is due. */
+    private long checkedOffset;
 
-    ProducerExpiration(PartitionId id, PartitionStateMachine machine) {
-        this.id = id;
-        this.machine = machine;
+    ProducerExpiration() {}
+
+    /** @param expiration the configured idle time; the same in each call */
+    void sample(long nowNanos, long endOffset, Duration expiration) {
+        if (history == null) {
+            history = new LogEndHistory(expiration, shortest(expiration).dividedBy(SAMPLES_PER_IDLE_TIME));
+        }
+        history.add(nowNanos, endOffset);
     }
 
-    /** @param idleTime the idle time after which a producer expires; the same in each call */
-    void check(long nowNanos, Duration idleTime, boolean scarce) {
-        if (history == null) {
-            history = new LogEndHistory(idleTime, min(idleTime, SHORT_IDLE_TIME).dividedBy(SAMPLES_PER_IDLE_TIME));
+    /** Returns the offset for a {@link PartitionLogCommand.ForgetProducers}; empty if no producer is due. */
+    OptionalLong due(long nowNanos, AppliedCommands applied, Duration expiration, double pressure) {
+        Duration idleTime = idleTime(expiration, pressure, applied.producerCount());
+        long offset =
+                history == null ? 0 : history.idleBelow(nowNanos, idleTime).orElse(0);
+        if (offset > checkedOffset && applied.hasProducersIdleSince(offset)) {
+            return OptionalLong.of(offset);
         }
-        history.add(nowNanos, machine.applied().nextOffset());
-        PartitionLeader leader = machine.leader();
-        if (leader == null || !proposed.isDone()) {
-            return;
-        }
-        history.idleBelow(
-                        nowNanos,
-                        effectiveIdleTime(
-                                idleTime,
-                                scarce ? Integer.MAX_VALUE : machine.applied().producerCount()))
-                .ifPresent(offset -> {
-                    if (machine.applied().hasProducersIdleSince(offset)) {
-                        expire(leader, new ForgetProducers(leader.term(), offset));
-                    }
-                });
+        checkedOffset = Math.max(checkedOffset, offset);
+        return OptionalLong.empty();
     }
 
     /**
-     * The idle time after which producers expire. It is capped at {@link #SHORT_IDLE_TIME} if the partition has more
-     * than {@link #MANY_PRODUCERS} producers.
+     * The idle time after which producers expire. It falls from {@code expiration} to {@link #RETRY_WINDOW} as the
+     * pressure rises from 0 to 1, so the producers that have been idle longest are evicted first.
      */
-    static Duration effectiveIdleTime(Duration idleTime, int producerCount) {
-        return producerCount > MANY_PRODUCERS ? min(idleTime, SHORT_IDLE_TIME) : idleTime;
+    static Duration idleTime(Duration expiration, double pressure, int producerCount) {
+        Duration shortest = shortest(expiration);
+        double kept = producerCount > MANY_PRODUCERS ? 0 : Math.max(0, 1 - pressure);
+        return shortest.plusNanos(
+                (long) (kept * (double) expiration.minus(shortest).toNanos()));
     }
 
-    private static Duration min(Duration one, Duration other) {
-        return one.compareTo(other) < 0 ? one : other;
-    }
-
-    private void expire(PartitionLeader leader, ForgetProducers command) {
-        RaftGroupHandle group = machine.group();
-        proposed = group.propose(PartitionLogCommandCodec.encode(command, group.clusterLevel()), List.of())
-                .whenComplete((reply, failure) -> {
-                    if (failure == null) {
-                        leader.expired(command);
-                        LOG.debug("partition {}: producers idle since offset {} expired", id, command.belowOffset());
-                    } else {
-                        LOG.debug(
-                                "partition {}: idle producers did not expire; will retry: {}", id, failure.toString());
-                    }
-                });
+    private static Duration shortest(Duration expiration) {
+        return expiration.compareTo(RETRY_WINDOW) < 0 ? expiration : RETRY_WINDOW;
     }
 }

@@ -1,13 +1,16 @@
 package io.raftlog.partition;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.Sequences;
+import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,38 +20,95 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the owner of the {@link PartitionState}.
  */
 final class ProducerSequence {
-    private final Deque<RecentBatch> newest;
+    /** The largest result of {@link #toBytes}. */
+    static final int MAX_BYTES = maxBytes(Sequences.REMEMBERED_BATCHES);
+
+    private static final RecentBatch ORIGIN = new RecentBatch(0, 0, 0);
+
+    private final Deque<RecentBatch> newest = new ArrayDeque<>();
     private short epoch;
-    private long lastTimestamp;
+    private long lastTimestamp = RecordBatch.NO_TIMESTAMP;
     private @Nullable LatestTransaction transaction;
+    private String owner = "";
 
     ProducerSequence(short epoch) {
-        // Start with a small deque to save memory: in a partition with many producers, most write only one batch.
-        this(epoch, new ArrayDeque<>(1), null, RecordBatch.NO_TIMESTAMP);
-    }
-
-    private ProducerSequence(
-            short epoch, Deque<RecentBatch> newest, @Nullable LatestTransaction transaction, long lastTimestamp) {
-        this.lastTimestamp = lastTimestamp;
         this.epoch = epoch;
-        this.newest = newest;
-        this.transaction = transaction;
     }
 
-    static ProducerSequence of(PartitionCheckpoint.Producer producer) {
-        return new ProducerSequence(
-                producer.epoch(),
-                new ArrayDeque<>(producer.newest()),
-                producer.transaction(),
-                producer.lastTimestamp());
+    /**
+     * Serializes the state, without its owner, as varints. Sequences and offsets are deltas from the previous batch.
+     *
+     * <pre>
+     *   epoch | last timestamp | number of batches | batch… | transaction, if any
+     *   batch:        base sequence | count | base offset
+     *   transaction:  number | first offset | marker offset
+     * </pre>
+     */
+    byte[] toBytes() throws IOException {
+        byte[] bytes = new byte[maxBytes(newest.size())];
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+        out.writeSInt32NoTag(epoch);
+        out.writeSInt64NoTag(lastTimestamp);
+        out.writeUInt32NoTag(newest.size());
+        RecentBatch previous = ORIGIN;
+        for (RecentBatch batch : newest) {
+            out.writeUInt32NoTag(batch.baseSequence() - previous.baseSequence());
+            out.writeUInt32NoTag(batch.count());
+            out.writeUInt64NoTag(batch.baseOffset() - previous.baseOffset());
+            previous = batch;
+        }
+        if (transaction != null) {
+            out.writeUInt64NoTag(transaction.number());
+            out.writeSInt64NoTag(transaction.firstOffset() - previous.baseOffset());
+            out.writeSInt64NoTag(transaction.markerOffset() - previous.baseOffset());
+        }
+        return Arrays.copyOf(bytes, out.getTotalBytesWritten());
     }
 
-    PartitionCheckpoint.Producer checkpoint(long producerId) {
-        return new PartitionCheckpoint.Producer(producerId, epoch, List.copyOf(newest), transaction, lastTimestamp);
+    /** A varint takes up to 10 bytes for a long, and 5 for an int. */
+    private static int maxBytes(int batches) {
+        return (5 + 10 + 5) + batches * (5 + 5 + 10) + (10 + 10 + 10);
     }
 
-    ProducerSequence copy() {
-        return new ProducerSequence(epoch, new ArrayDeque<>(newest), transaction, lastTimestamp);
+    /** Reads the result of {@link #toBytes}. */
+    static ProducerSequence read(CodedInputStream in, String owner) throws IOException {
+        var producer = new ProducerSequence((short) in.readSInt32());
+        producer.owner = owner;
+        producer.lastTimestamp = in.readSInt64();
+        int batches = in.readUInt32();
+        if (batches > Sequences.REMEMBERED_BATCHES) {
+            throw new IOException("a producer with " + batches + " batches");
+        }
+        RecentBatch batch = ORIGIN;
+        for (int i = 0; i < batches; i++) {
+            batch = new RecentBatch(
+                    batch.baseSequence() + in.readUInt32(), in.readUInt32(), batch.baseOffset() + in.readUInt64());
+            producer.newest.addLast(batch);
+        }
+        if (!in.isAtEnd()) {
+            producer.transaction = new LatestTransaction(
+                    in.readUInt64(), batch.baseOffset() + in.readSInt64(), batch.baseOffset() + in.readSInt64());
+        }
+        return producer;
+    }
+
+    ActiveProducer describe(long producerId) {
+        return new ActiveProducer(producerId, epoch, List.copyOf(newest), transaction, lastTimestamp);
+    }
+
+    /** The principal whose share of the heap the producer counts for; empty for none. */
+    String owner() {
+        return owner;
+    }
+
+    /** Sets the owner, unless the producer has one. */
+    void claim(String principal) {
+        owner = owner.isEmpty() ? principal : owner;
+    }
+
+    /** Whether appending the batch raises the number of remembered batches. */
+    boolean growsBy(BatchMeta batch) {
+        return batch.producerEpoch() == epoch && newest.size() < Sequences.REMEMBERED_BATCHES;
     }
 
     /** The producer's latest transaction in this partition; null if it had none. */
@@ -164,7 +224,7 @@ final class ProducerSequence {
     }
 
     /** Returns the base offset of the producer's latest batch or marker, or -1 if there is none. */
-    private long lastOffset() {
+    long lastOffset() {
         RecentBatch last = newest.peekLast();
         return Math.max(last == null ? -1 : last.baseOffset(), transaction == null ? -1 : transaction.markerOffset());
     }
@@ -208,24 +268,5 @@ final class ProducerSequence {
 
     private static Admission refused(ErrorCode code, String message) {
         return new Admission.Refused(Refusal.of(code, message));
-    }
-
-    @Override
-    public boolean equals(@Nullable Object other) {
-        return other instanceof ProducerSequence that
-                && epoch == that.epoch
-                && lastTimestamp == that.lastTimestamp
-                && Objects.equals(transaction, that.transaction)
-                && newest.stream().toList().equals(that.newest.stream().toList());
-    }
-
-    @Override
-    public int hashCode() {
-        return 31 * epoch + newest.stream().toList().hashCode();
-    }
-
-    @Override
-    public String toString() {
-        return "epoch " + epoch + " " + newest + (transaction == null ? "" : " " + transaction);
     }
 }

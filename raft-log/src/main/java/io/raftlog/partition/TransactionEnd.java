@@ -9,5 +9,7 @@ package io.raftlog.partition;
  * @param number identifies the transaction among those of its producer; see {@link TransactionPart}
  * @param committed false to abort
  * @param timestampMs the marker's timestamp
+ * @param owner the principal that owns the transactional id; empty for none
  */
-public record TransactionEnd(long producerId, short producerEpoch, long number, boolean committed, long timestampMs) {}
+public record TransactionEnd(
+        long producerId, short producerEpoch, long number, boolean committed, long timestampMs, String owner) {}

@@ -31,6 +31,12 @@ class GoldenPartitionTest {
             "01010000000000000003000000000000006400000001000003e80000000a0000002a0000018bcfe56800000000"
                     + "0000001267000100000007",
             new AppendBatches(3, 100, List.of(new BatchMeta(1_000, 10, 42, 1_700_000_000_000L, 4_711, (short) 1, 7))),
+            "01010000000000000003000000000000006400000001000003e80000000a0000002a0000018bcfe56800000000"
+                    + "0000001267000100000007ffffffff0008557365723a616e6e",
+            new AppendBatches(
+                    3,
+                    100,
+                    List.of(new BatchMeta(1_000, 10, 42, 1_700_000_000_000L, 4_711, (short) 1, 7).ownedBy("User:ann"))),
             "010200000000000000030000000000000032",
             new AdvanceLogStart(3, 50),
             "01030000000000000004",
@@ -46,12 +52,12 @@ class GoldenPartitionTest {
                     + "00000001000000000000000202000000000000005a0000000000000064";
 
     private static final String CHECKPOINT_WITH_TRANSACTION =
-            "524c504300010000003008031046187320022a0208012a0408031064321c08e7241a04100a18641a"
-                    + "06080a1005186e2207080610c80118012801523f6fc6";
+            "524c435000010000003108031046187320022a0208012a04080310643a1d0a08557365723a616e6e"
+                    + "1211e724000d000102000a640a050a0613dd01cfb79032";
 
     private static final String CHECKPOINT =
-            "524c504300010000002708031046187320022a0208012a0408031064321308e7241a04100a18641a"
-                    + "06080a1005186e280159765cb1";
+            "524c435000010000002d08031046187320022a0208012a04080310643a190a08557365723a616e6e"
+                    + "120de7240009000102000a640a050a44be0c02";
 
     @TempDir
     private Path directory;
@@ -86,7 +92,7 @@ class GoldenPartitionTest {
     void aCheckpointIsReadAndWrittenAsAtItsLevel() throws Exception {
         assertReadAndWritten(CHECKPOINT, checkpoint(null), 1);
 
-        assertReadAndWritten(CHECKPOINT_WITH_TRANSACTION, checkpoint(LatestTransaction.begunAt(100, 6)), 1);
+        assertReadAndWritten(CHECKPOINT_WITH_TRANSACTION, checkpoint(new TransactionPart(6, null)), 1);
     }
 
     private void assertReadAndWritten(String hex, PartitionCheckpoint checkpoint, int clusterLevel) throws Exception {
@@ -113,16 +119,14 @@ class GoldenPartitionTest {
                 .hasMessageContaining("upgrade this node");
     }
 
-    private static PartitionCheckpoint checkpoint(@Nullable LatestTransaction transaction) {
+    private static PartitionCheckpoint checkpoint(@Nullable TransactionPart part) {
+        var producer = new ProducerSequence((short) 0);
+        producer.append(new BatchMeta(100, 10, 42, -1, 4_711, (short) 0, 0).in(part), 100);
+        producer.append(new BatchMeta(100, 5, 42, -1, 4_711, (short) 0, 10).in(part), 110);
+        producer.claim("User:ann");
+        var producers = new ProducerTable();
+        producers.put(4_711, producer);
         return new PartitionCheckpoint(
-                new EntryPosition(3, 70),
-                115,
-                2,
-                List.of(new EpochStart(1, 0), new EpochStart(3, 100)),
-                List.of(new PartitionCheckpoint.Producer(
-                        4_711,
-                        (short) 0,
-                        List.of(new RecentBatch(0, 10, 100), new RecentBatch(10, 5, 110)),
-                        transaction)));
+                new EntryPosition(3, 70), 115, 2, List.of(new EpochStart(1, 0), new EpochStart(3, 100)), producers);
     }
 }

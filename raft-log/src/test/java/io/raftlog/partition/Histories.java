@@ -46,7 +46,8 @@ final class Histories {
                 epoch[producer]++;
                 next[producer] = 0;
             }
-            BatchMeta batch = new BatchMeta(100, count, 7, 0, producer, epoch[producer], next[producer]);
+            BatchMeta batch = new BatchMeta(100, count, 7, 0, producer, epoch[producer], next[producer])
+                    .ownedBy(List.of("", "User:ann", "User:björn").get(random.nextInt(3)));
             switch (random.nextInt(4)) {
                 case 0 -> batches.add(batch.in(new TransactionPart(offset, null)));
                 case 1 -> {

@@ -8,6 +8,7 @@ import io.raftlog.hostile.Garbled;
 import io.raftlog.raft.EntryPosition;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Random;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
@@ -40,15 +41,9 @@ class HostileCheckpointProperties {
 
     @Provide
     Arbitrary<byte[]> checkpoints() {
-        var batches = List.of(new RecentBatch(0, 10, 100), new RecentBatch(10, 5, 110));
-        var checkpoint = new PartitionCheckpoint(
-                new EntryPosition(3, 70),
-                115,
-                2,
-                List.of(new EpochStart(1, 0), new EpochStart(3, 100)),
-                List.of(
-                        new PartitionCheckpoint.Producer(4_711, (short) 0, batches),
-                        new PartitionCheckpoint.Producer(4_712, (short) 1, List.of())));
+        var state = new PartitionState();
+        Histories.of(8, new Random(1)).forEach(state::evolve);
+        PartitionCheckpoint checkpoint = state.checkpoint(new EntryPosition(3, 70));
         return Garbled.of(Arbitraries.of(
                 List.of(PartitionCheckpointCodec.encode(checkpoint).array())));
     }

@@ -486,7 +486,7 @@ class HostilePeersTest {
 
     private PartitionReplica open(int nodeId) {
         try {
-            var settings = new PartitionReplica.Settings(4 << 20, 4096, Integer.MAX_VALUE);
+            var settings = new PartitionReplica.Settings(4 << 20, 4096);
             replicas.put(
                     nodeId, PartitionReplica.open(PARTITION, folder.resolve("log-" + nodeId), settings, Runnable::run));
             return replica();

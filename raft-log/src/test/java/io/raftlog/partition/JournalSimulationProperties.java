@@ -59,8 +59,7 @@ class JournalSimulationProperties {
     private static final int STEPS = 400;
     private static final Path RAFT = Path.of("/raft");
     private static final Path JOURNALS = StartGate.journalsIn(RAFT);
-    private static final PartitionReplica.Settings SETTINGS =
-            new PartitionReplica.Settings(2_000, 150, Integer.MAX_VALUE);
+    private static final PartitionReplica.Settings SETTINGS = new PartitionReplica.Settings(2_000, 150);
 
     /** An entry that a leader has sent. It has no data if it begins a term. */
     private record Entry(@Nullable Entry previous, LogEntryProto proto, ByteString data, long nextOffset) {

@@ -147,7 +147,7 @@ class LargestEntriesTest {
     private List<AppendResult> append(List<ByteBuffer> batches) throws Exception {
         List<AppendResult> results = new ArrayList<>();
         for (CompletableFuture<AppendResult> future :
-                cluster.replica(cluster.awaitLeader()).append(batches)) {
+                cluster.replica(cluster.awaitLeader()).append(batches, "")) {
             results.add(future.get(ReplicaCluster.DEADLINE.toSeconds(), TimeUnit.SECONDS));
         }
         return results;

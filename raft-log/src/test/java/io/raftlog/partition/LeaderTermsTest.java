@@ -37,7 +37,7 @@ class LeaderTermsTest {
                 new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0),
                 () -> files,
                 highWatermark::wakeAll,
-                new PartitionLeader.Limits(1 << 20, 2, Integer.MAX_VALUE),
+                new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE),
                 Runnable::run,
                 () -> group);
     }
@@ -63,7 +63,7 @@ class LeaderTermsTest {
     void afterAFailedProposalANewLeaderStartsAfterABarrier() {
         terms.begin(TERM);
         PartitionLeader first = leader();
-        first.append(List.of(Batches.of("a"))).get(0);
+        first.append(List.of(Batches.of("a")), "").get(0);
 
         group.failNext(new IOException("reply lost"));
 
@@ -81,7 +81,7 @@ class LeaderTermsTest {
         terms.continueAfterBarrier(TERM);
         assertThat(leader()).isSameAs(running);
 
-        running.append(List.of(Batches.of("a"))).get(0);
+        running.append(List.of(Batches.of("a")), "").get(0);
         group.failNext(new IOException("reply lost"));
         terms.continueAfterBarrier(TERM - 1);
 
@@ -91,7 +91,7 @@ class LeaderTermsTest {
     @Test
     void aFailedBarrierIsProposedAgain() {
         terms.begin(TERM);
-        leader().append(List.of(Batches.of("a"))).get(0);
+        leader().append(List.of(Batches.of("a")), "").get(0);
         group.failNext(new IOException("no majority"));
 
         group.failNext(new IOException("no majority"));
@@ -111,7 +111,7 @@ class LeaderTermsTest {
         assertThat(reader).isDone();
         assertThat(terms.term()).isZero();
         assertThat(terms.leader()).isNull();
-        assertThat(ended.append(List.of(Batches.of("a"))).get(0).join()).isInstanceOf(AppendResult.Refused.class);
+        assertThat(ended.append(List.of(Batches.of("a")), "").get(0).join()).isInstanceOf(AppendResult.Refused.class);
     }
 
     private PartitionLeader leader() {

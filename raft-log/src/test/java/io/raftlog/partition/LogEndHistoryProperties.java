@@ -55,13 +55,16 @@ class LogEndHistoryProperties {
     }
 
     @Example
-    void theIdleTimeIsShortenedOnlyIfThereAreManyProducers() {
+    void theIdleTimeIsShortenedByPressureOrManyProducersDownToTheRetryWindow() {
         Duration day = Duration.ofDays(1);
         Duration shorter = Duration.ofMinutes(10);
         int limit = ProducerExpiration.MANY_PRODUCERS;
 
-        assertThat(ProducerExpiration.effectiveIdleTime(day, limit)).isEqualTo(day);
-        assertThat(ProducerExpiration.effectiveIdleTime(day, limit + 1)).isEqualTo(ProducerExpiration.SHORT_IDLE_TIME);
-        assertThat(ProducerExpiration.effectiveIdleTime(shorter, limit + 1)).isEqualTo(shorter);
+        assertThat(ProducerExpiration.idleTime(day, 0, limit)).isEqualTo(day);
+        assertThat(ProducerExpiration.idleTime(day, 0.5, 1))
+                .isEqualTo(day.plusMinutes(15).dividedBy(2));
+        assertThat(ProducerExpiration.idleTime(day, 1, 1)).hasMinutes(15);
+        assertThat(ProducerExpiration.idleTime(day, 0, limit + 1)).isEqualTo(ProducerExpiration.RETRY_WINDOW);
+        assertThat(ProducerExpiration.idleTime(shorter, 0, limit + 1)).isEqualTo(shorter);
     }
 }

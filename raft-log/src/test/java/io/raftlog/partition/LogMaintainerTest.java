@@ -61,7 +61,7 @@ class LogMaintainerTest {
         OpenFiles files = OpenFiles.open(directory, new LogSettings(1 << 20, 4096), new LocalDisk());
         log = files.log();
         machine = new PartitionStateMachine(
-                id, files, new PartitionLeader.Limits(1 << 20, 2, Integer.MAX_VALUE), Runnable::run, null);
+                id, files, new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE), Runnable::run, null);
         machine.opened(group);
         machine.leaderReady(TERM);
         maintainer = new LogMaintainer(id, machine, this::advance, () -> replicatedFrom);
@@ -138,29 +138,29 @@ class LogMaintainerTest {
     @Test
     void producerExpirationProposesOnceWhileItsProposalIsInFlight() {
         Duration idleTime = Duration.ofNanos(80);
-        leader().append(List.of(batch("a", 1_000).build(PRODUCER, (short) 0, 0)));
+        leader().append(List.of(batch("a", 1_000).build(PRODUCER, (short) 0, 0)), "");
         commit();
 
-        LongStream.of(0, 100, 200, 300).forEach(now -> maintainer.expireProducers(now, idleTime, false));
+        LongStream.of(0, 100, 200, 300).forEach(now -> maintainer.expireProducers(now, idleTime, 0));
         assertThat(group.held).hasSize(1);
 
         group.failNext(new TimeoutException());
-        maintainer.expireProducers(400, idleTime, false);
+        maintainer.expireProducers(400, idleTime, 0);
         assertThat(group.held).hasSize(1);
     }
 
     @Test
     void producersExpireEarlyAsSoonAsMemoryIsScarce() {
         Duration day = Duration.ofDays(1);
-        long later = ProducerExpiration.SHORT_IDLE_TIME.toNanos();
-        leader().append(List.of(batch("a", 1_000).build(PRODUCER, (short) 0, 0)));
+        long later = ProducerExpiration.RETRY_WINDOW.toNanos();
+        leader().append(List.of(batch("a", 1_000).build(PRODUCER, (short) 0, 0)), "");
         commit();
-        maintainer.expireProducers(0, day, false);
+        maintainer.expireProducers(0, day, 0);
 
-        maintainer.expireProducers(later, day, false);
+        maintainer.expireProducers(later, day, 0);
         assertThat(group.held).isEmpty();
 
-        maintainer.expireProducers(later, day, true);
+        maintainer.expireProducers(later, day, 1);
         assertThat(group.held).hasSize(1);
     }
 
@@ -450,17 +450,17 @@ class LogMaintainerTest {
     }
 
     private void append(String key, long timestamp) {
-        leader().append(List.of(batch(key, timestamp).build(-1, (short) -1, -1)));
+        leader().append(List.of(batch(key, timestamp).build(-1, (short) -1, -1)), "");
         commit();
     }
 
     private void appendInTransaction(String key) {
-        leader().append(batch(key, 1_000).build(PRODUCER, (short) 0, 0, true), 1);
+        leader().append(batch(key, 1_000).build(PRODUCER, (short) 0, 0, true), 1, "");
         commit();
     }
 
     private void abort() {
-        leader().end(new TransactionEnd(PRODUCER, (short) 0, 1, false, 1_000));
+        leader().end(new TransactionEnd(PRODUCER, (short) 0, 1, false, 1_000, ""));
         commit();
     }
 

@@ -28,8 +28,8 @@ class OpenFilesTest {
                     List.of(new BatchSpan(0, 1, truncated.sizeInBytes(), truncated.maxTimestamp())),
                     List.of(truncated.stampedPrefix(0, 1), truncated.buffer().position(RecordBatch.PREFIX_BYTES)));
         }
-        var checkpoint =
-                new PartitionCheckpoint(new EntryPosition(2, 5), 1, 0, List.of(new EpochStart(2, 0)), List.of());
+        var checkpoint = new PartitionCheckpoint(
+                new EntryPosition(2, 5), 1, 0, List.of(new EpochStart(2, 0)), new ProducerTable());
         new CheckpointFile(disk, DIRECTORY).write(checkpoint, Format.NEWEST_LEVEL);
 
         assertThatThrownBy(() -> OpenFiles.open(DIRECTORY, SETTINGS, disk))

@@ -7,13 +7,16 @@ import io.raftlog.format.Format;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.record.RecordBatch;
+import io.raftlog.record.Sequences;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -21,17 +24,17 @@ import org.junit.jupiter.api.Test;
 
 class PartitionLeaderTest {
     private static final long TERM = 3;
-    private static final int MAX_PRODUCERS = 10;
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
     private final HeldRaftGroup group = new HeldRaftGroup();
     private final AtomicInteger failures = new AtomicInteger();
+    private final AppliedCommands applied = AppliedCommands.none();
+    private ProducerThrottle throttle = ProducerThrottle.NONE;
     private final PartitionLeader leader = new PartitionLeader(
             TERM,
-            new PartitionState(),
+            applied,
             group,
-            new PartitionLeader.Limits(1_100, 1, MAX_PRODUCERS),
-            () -> 0,
+            new PartitionLeader.Limits(1_100, 1, (owner, isNew) -> this.throttle.tryAcquire(owner, isNew)),
             Runnable::run,
             failures::incrementAndGet,
             new ProposalPacer(() -> 0));
@@ -58,7 +61,7 @@ class PartitionLeaderTest {
 
     @Test
     void batchesOfOneCallBecomeOneEntry() {
-        var futures = leader.append(List.of(Batches.of("a"), Batches.of("b", "c"), Batches.of("d")));
+        var futures = leader.append(List.of(Batches.of("a"), Batches.of("b", "c"), Batches.of("d")), "");
 
         group.commitNext();
 
@@ -75,16 +78,15 @@ class PartitionLeaderTest {
     void tinyBatchesShareAnEntryUpToTheCommandSizeLimit() {
         var unlimited = new PartitionLeader(
                 TERM,
-                new PartitionState(),
+                applied,
                 group,
-                new PartitionLeader.Limits(Integer.MAX_VALUE, 1, Integer.MAX_VALUE),
-                () -> 0,
+                new PartitionLeader.Limits(Integer.MAX_VALUE, 1, ProducerThrottle.NONE),
                 Runnable::run,
                 failures::incrementAndGet,
                 new ProposalPacer(() -> 0));
         int tiny = 2 * PartitionLogCommandCodec.MAX_BATCHES;
         for (int i = 0; i <= tiny; i++) {
-            unlimited.append(List.of(Batches.of("")));
+            unlimited.append(List.of(Batches.of("")), "");
         }
 
         group.commitNext();
@@ -105,23 +107,22 @@ class PartitionLeaderTest {
         var clock = new AtomicLong();
         var busy = new PartitionLeader(
                 TERM,
-                new PartitionState(),
+                applied,
                 group,
-                new PartitionLeader.Limits(Integer.MAX_VALUE, 1, Integer.MAX_VALUE),
-                () -> 0,
+                new PartitionLeader.Limits(Integer.MAX_VALUE, 1, ProducerThrottle.NONE),
                 Runnable::run,
                 failures::incrementAndGet,
                 new ProposalPacer(clock::get));
         String large = "x".repeat(ProposalPacer.MIN_PACED_BYTES);
         for (int i = 0; i < 100; i++) {
             clock.addAndGet(ProposalPacer.MAX_DELAY_NANOS);
-            busy.append(List.of(Batches.of(large)));
+            busy.append(List.of(Batches.of(large)), "");
             clock.addAndGet(i < 50 ? 1_000_000 : 10_000_000);
             group.commitNext();
         }
 
-        var first = busy.append(List.of(Batches.of("a"))).get(0);
-        var second = busy.append(List.of(Batches.of("b"))).get(0);
+        var first = busy.append(List.of(Batches.of("a")), "").get(0);
+        var second = busy.append(List.of(Batches.of("b")), "").get(0);
         assertThat(group.held).isEmpty();
         clock.addAndGet(ProposalPacer.MAX_DELAY_NANOS);
         await().until(() -> !group.held.isEmpty());
@@ -224,7 +225,7 @@ class PartitionLeaderTest {
     @Test
     void anyNumberOfWaitingBatchesKeepTheirOrder() {
         ByteBuffer megabyte = Batches.of("x".repeat(1_000_000));
-        var futures = leader.append(Collections.nCopies(40, megabyte));
+        var futures = leader.append(Collections.nCopies(40, megabyte), "");
         while (!group.held.isEmpty()) {
             group.commitNext();
         }
@@ -244,7 +245,7 @@ class PartitionLeaderTest {
         assertThat(code(append(Batches.of(9, 6, "overtakes")))).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
 
         var resumed = leader.append(
-                List.of(Batches.of(9, 5, "earlier"), Batches.of(9, 6, "overtakes"), Batches.of(9, 5, "earlier")));
+                List.of(Batches.of(9, 5, "earlier"), Batches.of(9, 6, "overtakes"), Batches.of(9, 5, "earlier")), "");
         group.commitNext();
 
         assertThat(resumed)
@@ -254,23 +255,72 @@ class PartitionLeaderTest {
     }
 
     @Test
-    void aFullPartitionRefusesNewProducersAndEvictsNoneUntilOneExpires() {
-        for (int producer = 0; producer < MAX_PRODUCERS; producer++) {
-            append(Batches.of(producer, 0, "a"));
-            group.commitNext();
+    void theThrottleRefusesOnlyBatchesThatTakeHeap() {
+        int full = Sequences.REMEMBERED_BATCHES;
+        for (int sequence = 0; sequence < full; sequence++) {
+            append(Batches.of(1, sequence, "a"));
+            applyNext();
         }
+        append(Batches.of(2, 0, "a"));
+        applyNext();
+        throttle = (owner, isNew) -> Optional.of(Refusal.of(ErrorCode.BUSY, "throttled"));
 
-        assertThat(code(append(Batches.of(MAX_PRODUCERS, 0, "a")))).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
-        assertThat(append(Batches.of(0, 0, "a"))).isCompletedWithValue(new AppendResult.Appended(0, true, 0));
+        assertThat(code(append(Batches.of(3, 0, "new")))).isEqualTo(ErrorCode.BUSY);
+        assertThat(code(append(Batches.of(2, 1, "grows")))).isEqualTo(ErrorCode.BUSY);
+        assertThat(append(Batches.of(2, 0, "a"))).isCompletedWithValue(new AppendResult.Appended(full, true, 0));
+        var next = append(Batches.of(1, full, "a"));
+        applyNext();
+        assertThat(next).isCompletedWithValue(appended(full + 1));
+    }
 
-        leader.expired(new PartitionLogCommand.ForgetProducers(TERM, 1));
-        var admitted = append(Batches.of(MAX_PRODUCERS, 0, "a"));
+    @Test
+    void aLaterBatchDoesNotOvertakeAThrottledOne() {
+        throttle = (owner, isNew) -> Optional.of(Refusal.of(ErrorCode.BUSY, "throttled"));
+        append(Batches.of(9, 0, "first"));
+        append(Batches.of(9, 1, "second"));
+        leader.allowResumption(9);
+        append(Batches.of(9, 0, "first"));
+        throttle = ProducerThrottle.NONE;
+
+        append(Batches.of(9, 1, "second"));
+
+        assertThat(group.held).isEmpty();
+    }
+
+    @Test
+    void theLeaderKeepsNoCopyOfAnAppliedProducer() {
+        append(Batches.of(9, 0, "a"));
+        applyNext();
+
+        applied.apply(new EntryPosition(TERM, 1), new PartitionLogCommand.ForgetProducers(TERM, 1));
+
+        var next = append(Batches.of(9, 1, "b"));
+        assertThat(group.held).isEmpty();
+        assertThat(code(next)).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
+    }
+
+    @Test
+    void theFirstBatchOrMarkerOfAProducerReplicatesItsOwner() {
+        leader.append(List.of(Batches.of(1, 0, "a"), Batches.of(1, 1, "b"), Batches.of("c")), "User:ann");
+        assertThat(((AppendBatches) group.held.getFirst().command()).batches())
+                .map(BatchMeta::owner)
+                .containsExactly("User:ann", "", "");
+        applyNext();
+        leader.end(new TransactionEnd(2, (short) 0, 1, false, 0, "User:bob"));
+        applyNext();
+
+        assertThat(applied.producerBytes()).containsOnlyKeys("User:ann", "User:bob");
+    }
+
+    private void applyNext() {
+        applied.apply(
+                new EntryPosition(TERM, group.committed.size()),
+                group.held.getFirst().command());
         group.commitNext();
-        assertThat(admitted).isCompletedWithValue(appended(MAX_PRODUCERS));
     }
 
     private CompletableFuture<AppendResult> append(ByteBuffer batch) {
-        return leader.append(List.of(batch)).get(0);
+        return leader.append(List.of(batch), "").get(0);
     }
 
     private static AppendResult appended(long offset) {

@@ -199,7 +199,7 @@ final class PartitionSimulation {
     }
 
     private void checkExpiration(SimulatedReplica node) {
-        node.replica().maintainer().expireProducers(now, expiration.duration(), false);
+        node.replica().maintainer().expireProducers(now, expiration.duration(), 0);
     }
 
     private void send() {

@@ -49,7 +49,7 @@ class PartitionStateMachineTest {
         var opened = new PartitionStateMachine(
                 id,
                 OpenFiles.open(directory, new LogSettings(1 << 20, 4096), new LocalDisk()),
-                new PartitionLeader.Limits(1 << 20, 2, Integer.MAX_VALUE),
+                new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE),
                 Runnable::run,
                 null);
         opened.opened(group);
@@ -168,7 +168,7 @@ class PartitionStateMachineTest {
 
     private CompletableFuture<AppendResult> append(String value) {
         return Objects.requireNonNull(machine.leader())
-                .append(List.of(Batches.of(value)))
+                .append(List.of(Batches.of(value)), "")
                 .get(0);
     }
 

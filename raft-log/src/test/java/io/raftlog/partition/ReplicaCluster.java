@@ -41,8 +41,7 @@ final class ReplicaCluster implements AutoCloseable {
     static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final long HEARTBEAT_INTERVAL_MS = 25;
 
-    private static final PartitionReplica.Settings SETTINGS =
-            new PartitionReplica.Settings(4 << 20, 4096, Integer.MAX_VALUE);
+    private static final PartitionReplica.Settings SETTINGS = new PartitionReplica.Settings(4 << 20, 4096);
 
     final PartitionId partition = new PartitionId(PartitionId.toTopicId(new UUID(17, 42L << 32)), 0);
 

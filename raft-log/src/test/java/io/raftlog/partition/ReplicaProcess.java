@@ -59,10 +59,7 @@ final class ReplicaProcess {
         var host = RaftHost.start(config, group -> {
             try {
                 var opened = PartitionReplica.open(
-                        id,
-                        directory.resolve("log"),
-                        new PartitionReplica.Settings(1 << 20, 4096, Integer.MAX_VALUE),
-                        executor);
+                        id, directory.resolve("log"), new PartitionReplica.Settings(1 << 20, 4096), executor);
                 replica.set(opened);
                 return opened.machine();
             } catch (IOException e) {

@@ -66,7 +66,7 @@ class ReplicatedPartitionTest {
     void aTransactionIsEndedByTheNextLeaderAndNeverBeginsAgain() throws Exception {
         cluster.append(Batches.of("before"));
         int first = cluster.awaitLeader();
-        get(cluster.replica(first).append(Batches.transactional(7, 0, "a", "b"), 1));
+        get(cluster.replica(first).append(Batches.transactional(7, 0, "a", "b"), 1, ""));
         cluster.append(Batches.of("after"));
         cluster.awaitAllAt(4);
         assertThat(committed(first).lastStableOffset()).isEqualTo(1);
@@ -76,7 +76,7 @@ class ReplicatedPartitionTest {
         int next = cluster.awaitLeader();
         CompletableFuture<Void> reader = cluster.replica(next).readable(1, Isolation.READ_COMMITTED);
         assertThat(reader).isNotDone();
-        var abort = new TransactionEnd(7, (short) 0, 1, false, 2_000);
+        var abort = new TransactionEnd(7, (short) 0, 1, false, 2_000, "");
         assertThat(get(cluster.replica(next).end(abort))).isEqualTo(new AppendResult.Appended(4, false, 0));
         assertThat(get(cluster.replica(next).end(abort)))
                 .as("a second marker is not written")
@@ -89,9 +89,9 @@ class ReplicatedPartitionTest {
         cluster.startAll();
         int last = cluster.awaitLeader();
         assertThat(committed(last).aborted()).containsExactly(new AbortedTransaction(7, 1, 4, 5));
-        assertThat(refusal(get(cluster.replica(last).append(Batches.transactional(7, 2, "late"), 1))))
+        assertThat(refusal(get(cluster.replica(last).append(Batches.transactional(7, 2, "late"), 1, ""))))
                 .isEqualTo(ErrorCode.INVALID_TRANSACTION_STATE);
-        assertThat(get(cluster.replica(last).append(Batches.transactional(7, 2, "c"), 2)))
+        assertThat(get(cluster.replica(last).append(Batches.transactional(7, 2, "c"), 2, "")))
                 .isEqualTo(new AppendResult.Appended(5, false, 0));
     }
 
@@ -202,7 +202,7 @@ class ReplicatedPartitionTest {
     private void expireProducers(long second, Duration expiration) {
         cluster.awaitLeader();
         for (int node = 1; node <= 3; node++) {
-            cluster.replica(node).maintainer().expireProducers(TimeUnit.SECONDS.toNanos(second), expiration, false);
+            cluster.replica(node).maintainer().expireProducers(TimeUnit.SECONDS.toNanos(second), expiration, 0);
         }
     }
 

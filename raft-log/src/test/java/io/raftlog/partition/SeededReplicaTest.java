@@ -104,9 +104,9 @@ class SeededReplicaTest {
     @Test
     void aSeededReplicaKnowsAbortedAndOpenTransactions() throws Exception {
         PartitionReplica leader = cluster.replica(cluster.awaitLeader());
-        leader.append(Batches.transactional(7, 0, "a", "b"), 1).get(30, TimeUnit.SECONDS);
-        leader.end(new TransactionEnd(7, (short) 0, 1, false, 2_000)).get(30, TimeUnit.SECONDS);
-        leader.append(Batches.transactional(7, 2, "open"), 2).get(30, TimeUnit.SECONDS);
+        leader.append(Batches.transactional(7, 0, "a", "b"), 1, "").get(30, TimeUnit.SECONDS);
+        leader.end(new TransactionEnd(7, (short) 0, 1, false, 2_000, "")).get(30, TimeUnit.SECONDS);
+        leader.append(Batches.transactional(7, 2, "open"), 2, "").get(30, TimeUnit.SECONDS);
         appended += 4;
         int lagging = stopFollowerAndPurge();
         wipe(lagging);

@@ -31,8 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedReplica implements RaftGroupHandle {
     private static final Path DIRECTORY = Path.of("/partition");
-    private static final PartitionReplica.Settings SETTINGS =
-            new PartitionReplica.Settings(700, 150, Integer.MAX_VALUE);
+    private static final PartitionReplica.Settings SETTINGS = new PartitionReplica.Settings(700, 150);
 
     /** A Raft entry. Entries are compared by identity: all nodes that have an entry share the same object. */
     static final class Entry {

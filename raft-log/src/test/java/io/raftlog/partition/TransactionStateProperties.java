@@ -75,7 +75,7 @@ class TransactionStateProperties {
     }
 
     private static boolean knows(PartitionState state, long producer) {
-        return state.checkpoint(new EntryPosition(1, 0)).producers().stream().anyMatch(known -> known.id() == producer);
+        return state.producers().get(producer) != null;
     }
 
     private static void end(PartitionState state, List<Appended> log, int producer, long number) {

@@ -41,8 +41,7 @@ class UncommittedReadsTest {
     @BeforeEach
     void lead() throws IOException {
         var id = new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0);
-        replica = PartitionReplica.open(
-                id, directory, new PartitionReplica.Settings(1 << 20, 4096, Integer.MAX_VALUE), Runnable::run);
+        replica = PartitionReplica.open(id, directory, new PartitionReplica.Settings(1 << 20, 4096), Runnable::run);
         machine = (PartitionStateMachine) replica.machine();
         machine.opened(group);
         machine.leaderReady(TERM);

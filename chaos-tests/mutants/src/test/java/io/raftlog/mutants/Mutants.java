@@ -82,7 +82,7 @@ final class Mutants {
                     "M5-leader",
                     "a new leader does not know the sequences of producers",
                     List.of(in(PARTITION + "LeaderTerms", "startLeading")
-                            .calls(PARTITION + "AppliedCommands", "stateCopy")
+                            .calls(PARTITION + "OpenFiles", "applied")
                             .becomes(PARTITION + "PartitionBugs#withoutProducers")),
                     threeReplicas("aRestartOfAllReplicasKeepsEveryRecordAndSequence", "duplicate=true"),
                     simulation("no duplicates|is unknown at")),
@@ -165,8 +165,8 @@ final class Mutants {
                     "M10-partition",
                     "replicas forget producers at random",
                     List.of(in(PARTITION + "PartitionState", "append")
-                            .calls("java.util.Map", "remove")
-                            .becomes(PARTITION + "PartitionBugs#removeAndSometimesForget")),
+                            .calls(PARTITION + "ProducerStore", "get")
+                            .becomes(PARTITION + "PartitionBugs#sometimesForgotten")),
                     new Detector(
                             RAFT_LOG,
                             PARTITION + "ApplyDeterminismProperties",

@@ -7,7 +7,6 @@ import io.raftlog.raft.RaftGroupHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -41,9 +40,12 @@ public final class PartitionBugs {
     }
 
     /** Makes a new leader forget the producers' sequence numbers. */
-    public static PartitionState withoutProducers(AppliedCommands applied) {
-        PartitionCheckpoint checkpoint = applied.stateCopy().checkpoint(new EntryPosition(1, 1));
-        return PartitionState.of(stripped(checkpoint));
+    public static AppliedCommands withoutProducers(OpenFiles files) {
+        return files.applied()
+                .checkpoint()
+                .map(PartitionBugs::stripped)
+                .map(AppliedCommands::upTo)
+                .orElseGet(AppliedCommands::none);
     }
 
     private static PartitionCheckpoint stripped(PartitionCheckpoint checkpoint) {
@@ -52,7 +54,7 @@ public final class PartitionBugs {
                 checkpoint.nextOffset(),
                 checkpoint.logStartOffset(),
                 checkpoint.epochs(),
-                List.of());
+                new ProducerTable());
     }
 
     /** Drops the producers' sequence numbers when a replica is installed from a seed. */
@@ -102,8 +104,7 @@ public final class PartitionBugs {
     }
 
     /** Occasionally forgets a producer's state when one of its batches is appended. */
-    public static @Nullable Object removeAndSometimesForget(Map<?, ?> producers, Object id) {
-        Object removed = producers.remove(id);
-        return new Random().nextInt(20) == 0 ? null : removed;
+    public static @Nullable ProducerSequence sometimesForgotten(ProducerStore producers, long id) {
+        return new Random().nextInt(20) == 0 ? null : producers.get(id);
     }
 }

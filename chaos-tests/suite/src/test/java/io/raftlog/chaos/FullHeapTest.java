@@ -150,7 +150,7 @@ class FullHeapTest {
                 .until(() -> metric("raftlog_replicas", "role=\"leader\"") >= PARTITIONS + Victim.PARTITIONS + 3);
         printHeap("replicas");
         connectToKafka(CONCURRENCY);
-        fill(HeapShare.PRODUCERS, 0.9 * PARTITIONS / (PARTITIONS + Victim.PARTITIONS), 4, 9, FullHeapTest::newProducer);
+        fill(HeapShare.PRODUCERS, 0.75, 8, 9, FullHeapTest::newProducer);
         fill(HeapShare.GROUPS, 0.2, CONCURRENCY, 8, group -> commit(group, 1, ""));
         fill(HeapShare.GROUPS, 0.7, 16, 1, FullHeapTest::newMember);
         fill(HeapShare.GROUPS, 0.9, 2, 8, group -> commit(group, 20, "x".repeat(4_000)));

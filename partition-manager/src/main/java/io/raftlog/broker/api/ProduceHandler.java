@@ -126,24 +126,30 @@ public final class ProduceHandler {
      * Appends batches of raftlog's own producers, which have sequence numbers. All fail with BUSY if too many bytes are
      * in flight.
      *
+     * @param owner the principal whose share of the heap a new producer counts for; empty for none
      * @param transactionalId the transactional id that the request names; empty if it names none
      * @param batches each buffer holds exactly one batch, and must not change until its future completes
      * @return a future for each batch; they succeed or fail independently
      */
-    public List<CompletableFuture<Appended>> append(PartitionId id, String transactionalId, List<ByteBuffer> batches) {
+    public List<CompletableFuture<Appended>> append(
+            PartitionId id, String owner, String transactionalId, List<ByteBuffer> batches) {
         return withinLimit(
-                id, batches, () -> append(producerOf(id, batches), transactionalId, batches, new AppendOrder()));
+                id, batches, () -> append(producerOf(id, batches), owner, transactionalId, batches, new AppendOrder()));
     }
 
     /**
-     * Like {@link #append(PartitionId, String, List)}, but for producers that might not use sequence numbers. No batch
+     * Like {@link #append(PartitionId, String, String, List)}, but for producers that might not use sequence numbers. No batch
      * fails with BUSY; instead, the caller applies back-pressure by not reading from the connection.
      *
      * @param order the ordering state of the producer's connection
      */
     public List<CompletableFuture<Appended>> append(
-            PartitionId id, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
-        return append(new Sender(id, order), transactionalId, batches, order);
+            PartitionId id, String owner, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
+        return append(new Sender(id, order), owner, transactionalId, batches, order);
+    }
+
+    private static PendingAppends.Append appendAs(String owner) {
+        return (partition, batches) -> partition.append(batches, owner);
     }
 
     private static Sender producerOf(PartitionId id, List<ByteBuffer> batches) {
@@ -152,13 +158,13 @@ public final class ProduceHandler {
     }
 
     private List<CompletableFuture<Appended>> append(
-            Sender sender, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
+            Sender sender, String owner, String transactionalId, List<ByteBuffer> batches, AppendOrder order) {
         AppendOrder fences = fencesFor(batches, order);
         return batches.stream().anyMatch(batch -> matches(batch, RecordBatch::isTransactional))
                 ? batches.stream()
-                        .map(batch -> appendInTransaction(sender, transactionalId, batch, fences))
+                        .map(batch -> appendInTransaction(sender, owner, transactionalId, batch, fences))
                         .toList()
-                : validateAndAppend(sender, batches, LocalPartition::append, Origin.PRODUCER, fences);
+                : validateAndAppend(sender, batches, appendAs(owner), Origin.PRODUCER, fences);
     }
 
     /**
@@ -184,16 +190,16 @@ public final class ProduceHandler {
      *
      * @return the offset after the last batch, or the first failure; batches before the failed one may be appended
      */
-    public CompletableFuture<Long> copy(PartitionId id, List<ByteBuffer> batches) {
+    public CompletableFuture<Long> copy(PartitionId id, String owner, List<ByteBuffer> batches) {
         if (batches.isEmpty() || batches.size() > MAX_COPIES) {
             return RequestException.invalid(batches.size() + " batches in one request, not 1 to " + MAX_COPIES)
                     .toFuture();
         }
 
-        return copyWithinSegmentLimit(id, batches);
+        return copyWithinSegmentLimit(id, owner, batches);
     }
 
-    private CompletableFuture<Long> copyWithinSegmentLimit(PartitionId id, List<ByteBuffer> batches) {
+    private CompletableFuture<Long> copyWithinSegmentLimit(PartitionId id, String owner, List<ByteBuffer> batches) {
         long bytes = batches.stream().mapToLong(ByteBuffer::remaining).sum();
         long offsets = batches.stream()
                 .filter(batch -> matches(batch, header -> header.offsets() > 0))
@@ -214,16 +220,16 @@ public final class ProduceHandler {
                     .toFuture();
         }
         return CompletableFuture.completedFuture(batches)
-                .thenCompose(all -> appendCopies(id, all))
+                .thenCompose(all -> appendCopies(id, owner, all))
                 .whenComplete((end, failure) -> pendingSegments.release(segments));
     }
 
-    private CompletableFuture<Long> appendCopies(PartitionId id, List<ByteBuffer> batches) {
+    private CompletableFuture<Long> appendCopies(PartitionId id, String owner, List<ByteBuffer> batches) {
         List<CompletableFuture<Appended>> results = withinLimit(
                 id,
                 batches,
                 () -> validateAndAppend(
-                        producerOf(id, batches), batches, LocalPartition::append, Origin.COPY, new AppendOrder()));
+                        producerOf(id, batches), batches, appendAs(owner), Origin.COPY, new AppendOrder()));
         int last = results.size() - 1;
         return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
                 .handle((done, anyFailure) -> {
@@ -294,9 +300,9 @@ public final class ProduceHandler {
 
     /** Appends one batch. A transactional batch belongs to the transaction that its producer has open now. */
     private CompletableFuture<Appended> appendInTransaction(
-            Sender sender, String transactionalId, ByteBuffer bytes, AppendOrder order) {
+            Sender sender, String owner, String transactionalId, ByteBuffer bytes, AppendOrder order) {
         if (!matches(bytes, RecordBatch::isTransactional)) {
-            return validateAndAppend(sender, List.of(bytes), LocalPartition::append, Origin.PRODUCER, order)
+            return validateAndAppend(sender, List.of(bytes), appendAs(owner), Origin.PRODUCER, order)
                     .get(0);
         }
         // Only a leader asks the gate. A node that has lost its leadership may also have stale metadata, and the
@@ -316,7 +322,7 @@ public final class ProduceHandler {
                 .exceptionallyCompose(refused -> leads(id) ? CompletableFuture.failedFuture(refused) : notLeader(id))
                 .thenCompose(number -> {
                     PendingAppends.Append append = (partition, batches) -> batches.stream()
-                            .map(batch -> partition.append(batch, number))
+                            .map(batch -> partition.append(batch, number, owner))
                             .toList();
                     return validateAndAppend(sender, List.of(bytes), append, Origin.PRODUCER, order)
                             .get(0);

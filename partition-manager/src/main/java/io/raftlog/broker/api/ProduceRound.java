@@ -70,11 +70,12 @@ public final class ProduceRound {
     /** Creates {@link ProduceRound} instances. Thread-safe. */
     public record Factory(ProduceHandler handler, TransactionGate gate, MetadataAccess metadata) {
         /**
+         * @param owner the principal whose share of the heap new producers count for; empty for none
          * @param transactionalId the transactional id of all requests in the round; null if they have none
          * @param order the ordering state of their connection
          */
-        public ProduceRound start(@Nullable String transactionalId, AppendOrder order) {
-            return new ProduceRound(this, transactionalId, order);
+        public ProduceRound start(String owner, @Nullable String transactionalId, AppendOrder order) {
+            return new ProduceRound(this, owner, transactionalId, order);
         }
     }
 
@@ -83,15 +84,17 @@ public final class ProduceRound {
     private final ProduceHandler handler;
     private final TransactionGate gate;
     private final MetadataAccess metadata;
+    private final String owner;
     private final @Nullable String transactionalId;
     private final AppendOrder order;
     private final List<Request> requests = new ArrayList<>();
     private final Map<PartitionId, List<Append>> appends = new LinkedHashMap<>();
 
-    private ProduceRound(Factory factory, @Nullable String transactionalId, AppendOrder order) {
+    private ProduceRound(Factory factory, String owner, @Nullable String transactionalId, AppendOrder order) {
         this.handler = factory.handler();
         this.gate = factory.gate();
         this.metadata = factory.metadata();
+        this.owner = owner;
         this.transactionalId = transactionalId;
         this.order = order;
     }
@@ -137,7 +140,8 @@ public final class ProduceRound {
             complete(
                     id,
                     batches,
-                    handler.append(id, Objects.requireNonNullElse(transactionalId, ""), buffers(batches), order));
+                    handler.append(
+                            id, owner, Objects.requireNonNullElse(transactionalId, ""), buffers(batches), order));
         } catch (RuntimeException e) {
             batches.forEach(append -> append.result().completeExceptionally(e));
         }

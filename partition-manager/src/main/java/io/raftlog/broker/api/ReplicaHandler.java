@@ -4,9 +4,9 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.storage.DiskUsage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.ActiveProducer;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.LocalPartition;
-import io.raftlog.partition.PartitionCheckpoint.Producer;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -117,11 +117,11 @@ public final class ReplicaHandler {
         return routing.find(id).map(LocalPartition::leadingEpoch).orElse(0);
     }
 
-    /** The producers whose state the partition keeps; empty unless this node leads it. */
-    public Optional<Collection<Producer>> producers(PartitionId id) {
+    /** See {@link LocalPartition#producers}; empty unless this node leads the partition. */
+    public Optional<Collection<ActiveProducer>> producers(PartitionId id, int maxOthers) {
         return routing.find(id)
                 .filter(partition -> partition.leadingEpoch() != 0)
-                .map(LocalPartition::producers);
+                .map(partition -> partition.producers(maxOthers));
     }
 
     /** The disk that holds the replicas. */

@@ -49,7 +49,6 @@ public final class ConfigKeys {
     static final String COMPACTION_MAX_BYTES_PER_SECOND = "compaction.max.bytes.per.second";
     static final String SCRUB_INTERVAL_MS = "scrub.interval.ms";
     static final String PRODUCER_ID_EXPIRATION_MS = "producer.id.expiration.ms";
-    static final String PARTITION_MAX_PRODUCERS = "partition.max.producers";
     static final String TRANSACTIONAL_ID_EXPIRATION_MS = "transactional.id.expiration.ms";
     static final String TRANSACTIONAL_IDS_MAX_BYTES = "transactional.ids.max.bytes";
     static final String TRANSACTION_MAX_TIMEOUT_MS = "transaction.max.timeout.ms";
@@ -391,19 +390,10 @@ public final class ConfigKeys {
                     86_400_000L,
                     between(Sequences.MIN_PRODUCER_EXPIRATION.toMillis(), 31_536_000_000L),
                     LOW,
-                    "Minimum time for which a partition keeps the sequence numbers of an idle producer: a batch"
-                            + " retried within this time is recognised as a duplicate. In a partition with more than"
-                            + " 8192 producers, or on a node whose heap for producers is scarce, idle ones expire after"
-                            + " 15 minutes. The same on all nodes.")
-            .define(
-                    PARTITION_MAX_PRODUCERS,
-                    INT,
-                    250_000,
-                    between(16_384, 5_000_000),
-                    LOW,
-                    "Maximum number of producers whose state a partition keeps; others are refused until idle ones have expired. The default"
-                            + " allows 277 new producers a second. Each takes about 250 bytes of heap, on the leader twice that. The"
-                            + " limit is lower with a small heap, or while a node's heap for producers is scarce. The same on all nodes.")
+                    "Time for which a partition keeps the sequence numbers of an idle producer: a batch retried"
+                            + " within this time is recognised as a duplicate. If a node's heap for producers is scarce, or a"
+                            + " partition has more than 65536, those idle longest are evicted sooner, but none within 15"
+                            + " minutes. The same on all nodes.")
             .define(
                     TRANSACTIONAL_ID_EXPIRATION_MS,
                     INT,

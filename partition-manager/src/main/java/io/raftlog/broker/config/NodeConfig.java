@@ -157,12 +157,7 @@ public record NodeConfig(
      * @param fetchBytes the maximum size of one fetch response
      * @param seedBytesPerSecond the maximum rate at which replica files are sent to other nodes
      */
-    public record Limits(
-            NodeBudgets.Settings budgets,
-            Duration maxIdle,
-            int fetchBytes,
-            long seedBytesPerSecond,
-            int producersPerPartition) {}
+    public record Limits(NodeBudgets.Settings budgets, Duration maxIdle, int fetchBytes, long seedBytesPerSecond) {}
 
     public NodeConfig {
         foundingNodes = List.copyOf(foundingNodes);
@@ -412,8 +407,7 @@ public record NodeConfig(
                             number(ConfigKeys.MAX_CONNECTIONS_PER_IP)),
                     millis(ConfigKeys.CONNECTIONS_MAX_IDLE_MS),
                     fetch,
-                    longNumber(ConfigKeys.SEED_MAX_BYTES_PER_SECOND),
-                    number(ConfigKeys.PARTITION_MAX_PRODUCERS));
+                    longNumber(ConfigKeys.SEED_MAX_BYTES_PER_SECOND));
         }
 
         private Path path(String key) throws NodeStartException {

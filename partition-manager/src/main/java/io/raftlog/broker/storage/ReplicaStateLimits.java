@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import io.raftlog.broker.cluster.liveness.ProducerPressure;
 import io.raftlog.broker.runtime.FullPass;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.model.PartitionId;
@@ -13,7 +14,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -26,9 +26,6 @@ import org.slf4j.LoggerFactory;
  * bytes can add a producer, an aborted transaction or a segment. A fixed limit per partition would not protect the heap
  * on a node with many partitions.
  *
- * <p>Only a leader can refuse a new producer, but followers also store the state of every accepted producer. Each node
- * therefore announces its limit in its heartbeats, and leaders apply the lowest limit.
- *
  * <p>Thread-safe; one thread calls {@link #update}.
  */
 public final class ReplicaStateLimits {
@@ -38,28 +35,21 @@ public final class ReplicaStateLimits {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaStateLimits.class);
     private static final Duration INTERVAL = Duration.ofMillis(500);
 
-    /** The heap budgeted per producer. It covers the two copies of the producer's state that a leader has. */
-    private static final long PRODUCER_BYTES = 500;
-
     /** The estimated heap bytes of a segment, without its index entries. */
     private static final long SEGMENT_BYTES = 512;
 
-    private static final Refusal FULL_ELSEWHERE = new Refusal(
+    private static final Refusal TOO_MANY_ABORTED = new Refusal(
             ErrorCode.LIMIT_EXCEEDED,
-            "a partition of the transaction is at its limit of producers or of aborted transactions",
-            "wait 15 minutes for idle producers to expire, delete old records with raftlog topic trim, or raise the heap on every node");
+            "a partition of the transaction has as many aborted transactions as the heap allows",
+            "delete old records with raftlog topic trim, or raise the heap on every node");
 
-    private final int maxProducers;
+    private final ProducerBudget producers;
     private final Duration producerIdExpiration;
     private final long heap;
 
-    private volatile IntSupplier peersProducerLimit = () -> UNLIMITED;
+    private volatile Supplier<ProducerPressure> peers = () -> ProducerPressure.NONE;
     private volatile Supplier<Set<PartitionId>> busy = Set::of;
-    private volatile int ownProducerLimit = UNLIMITED;
-    private volatile int producerLimit;
-    private volatile long producerBytes;
     private volatile long abortedBytes;
-    private volatile int abortedLimit = UNLIMITED;
     private volatile Set<PartitionId> fullPartitions = Set.of();
 
     // These fields are used only by update.
@@ -68,27 +58,22 @@ public final class ReplicaStateLimits {
     private final FullPass fullPass = new FullPass();
 
     private long seenVersion = -1;
-    private int seenPeersLimit;
-    private boolean scarce;
+    private Map<String, Long> producerBytes = Map.of();
     private int segmentLimit;
 
     /** What a replica had when it was last visited. */
-    private record Usage(PartitionId id, int producers, int abortedBytes, int segments) {}
+    private record Usage(PartitionId id, Map<String, Long> producerBytes, int abortedBytes, int segments) {}
 
-    /**
-     * @param maxProducers the configured limit for one partition
-     * @param heap the maximum heap size in bytes
-     */
-    public ReplicaStateLimits(int maxProducers, Duration producerIdExpiration, long heap) {
-        this.maxProducers = maxProducers;
+    /** @param heap the maximum heap size in bytes */
+    public ReplicaStateLimits(Duration producerIdExpiration, long heap) {
+        this.producers = new ProducerBudget(heap);
         this.producerIdExpiration = producerIdExpiration;
         this.heap = heap;
-        this.producerLimit = maxProducers;
     }
 
-    /** @param producerLimit supplies the lowest {@link #ownProducerLimit} that the other nodes have announced */
-    public void watchPeers(IntSupplier producerLimit) {
-        peersProducerLimit = producerLimit;
+    /** @param pressure supplies the highest pressure that the other nodes have announced */
+    public void watchPeers(Supplier<ProducerPressure> pressure) {
+        peers = pressure;
     }
 
     /** @param partitions supplies the partitions that have applied commands lately; only their replicas can have grown */
@@ -96,26 +81,16 @@ public final class ReplicaStateLimits {
         busy = partitions;
     }
 
-    /** The number of producers that a partition may have now. */
-    public int producerLimit() {
-        return producerLimit;
-    }
-
-    /** How many producers per partition this node has heap for. */
-    public int ownProducerLimit() {
-        return ownProducerLimit;
+    public ProducerBudget producers() {
+        return producers;
     }
 
     /**
-     * The partitions that have no room on this node for more producers or aborted transactions. Heartbeats announce
+     * The partitions that have no room on this node for more aborted transactions. Heartbeats announce
      * them, so that a node without a replica of such a partition also refuses to add it to a transaction.
      */
     public Set<PartitionId> fullPartitions() {
         return fullPartitions;
-    }
-
-    public long producerBytes() {
-        return producerBytes;
     }
 
     public long abortedBytes() {
@@ -133,60 +108,32 @@ public final class ReplicaStateLimits {
      * cannot be refused later. Even without any batch, the marker can add a producer and an aborted transaction to the
      * partition.
      *
-     * @param isFullElsewhere tests whether a partition is among the {@link #fullPartitions} of another node. The test
-     *     cannot tell known producers from new ones, so it is used only if this node has no replica
-     * @return empty if the partition has room for another producer and another aborted transaction
+     * @param isFullElsewhere tests whether a partition is among the {@link #fullPartitions} of another node
+     * @param owner the owner of the transactional id
+     * @return empty if the partition has room for the producer and another aborted transaction
      */
     public Optional<Refusal> transactionRefusal(
-            OpenReplicas open, Predicate<PartitionId> isFullElsewhere, PartitionId partition, long producerId) {
-        PartitionReplica replica = open.replica(partition).orElse(null);
-        if (replica == null) {
-            return isFullElsewhere.test(partition) ? Optional.of(FULL_ELSEWHERE) : Optional.empty();
+            OpenReplicas open,
+            Predicate<PartitionId> isFullElsewhere,
+            PartitionId partition,
+            long producerId,
+            String owner) {
+        if (fullPartitions.contains(partition) || isFullElsewhere.test(partition)) {
+            return Optional.of(TOO_MANY_ABORTED);
         }
-        return transactionRefusal(replica.hasProducer(producerId) ? 0 : replica.producerCount(), replica::abortedBytes);
-    }
-
-    /**
-     * @param producers the number of producers that the partition has state for. Pass 0 if the transaction's producer
-     *     is one of them, because only a new producer is subject to the limit
-     * @param aborted the heap used by the partition's aborted transactions, in bytes
-     */
-    Optional<Refusal> transactionRefusal(int producers, IntSupplier aborted) {
-        if (producers >= producerLimit) {
-            return Optional.of(new Refusal(
-                    ErrorCode.LIMIT_EXCEEDED,
-                    "a partition of the transaction has state for " + producers
-                            + " producers, the limit; idle ones expire after 15 minutes",
-                    "reuse transactional ids, or raise partition.max.producers or the heap on every node"));
-        }
-        if (abortedLimit != UNLIMITED && aborted.getAsInt() >= abortedLimit) {
-            return Optional.of(new Refusal(
-                    ErrorCode.LIMIT_EXCEEDED,
-                    "a partition of the transaction has " + aborted.getAsInt()
-                            + " bytes of aborted transactions, the limit for this node's heap",
-                    "delete old records with raftlog topic trim, or raise the heap on every node"));
-        }
-        return Optional.empty();
-    }
-
-    /**
-     * Whether a partition is so full that nodes without a replica of it must refuse to add it to transactions. Those
-     * nodes cannot tell known producers from new ones, and refuse both. The threshold is therefore an eighth above the
-     * producer limit, so that known producers can continue in a partition that is just at the limit. A partition can
-     * exceed the limit only through transaction markers.
-     */
-    boolean isFull(int producers, IntSupplier aborted) {
-        return transactionRefusal(producers - producerLimit / 8, aborted).isPresent();
+        return producers
+                .growthRefusal(partition, owner)
+                .filter(refusal -> open.replica(partition)
+                        .filter(replica -> replica.hasProducer(producerId))
+                        .isEmpty());
     }
 
     /** Recomputes the limits, and expires idle producers. Returns the delay until the next call. */
     public Duration update(OpenReplicas open, long nowNanos) {
         long version = open.version();
-        int peersLimit = peersProducerLimit.getAsInt();
         boolean all = fullPass.isDue(nowNanos) || version != seenVersion;
-        boolean changed = all || peersLimit != seenPeersLimit;
+        boolean changed = all;
         seenVersion = version;
-        seenPeersLimit = peersLimit;
         Collection<PartitionReplica> replicas = all
                 ? open.replicas()
                 : busy.get().stream().flatMap(id -> open.replica(id).stream()).toList();
@@ -194,16 +141,17 @@ public final class ReplicaStateLimits {
             usage.clear();
         }
         for (PartitionReplica replica : replicas) {
-            var now = new Usage(replica.id(), replica.producerCount(), replica.abortedBytes(), replica.segmentCount());
+            var now = new Usage(replica.id(), replica.producerBytes(), replica.abortedBytes(), replica.segmentCount());
             changed |= !now.equals(usage.put(replica.id(), now));
         }
         if (changed) {
             computeLimits();
         }
+        producers.update(producerBytes, peers.get(), nowNanos);
         for (PartitionReplica replica : replicas) {
             replica.maintainer().setSegmentLimit(segmentLimit);
             try {
-                replica.maintainer().expireProducers(nowNanos, producerIdExpiration, scarce);
+                replica.maintainer().expireProducers(nowNanos, producerIdExpiration, producers.eviction());
             } catch (IllegalStateException closed) {
                 LOG.debug("partition {} was closed while its producers expired", replica.id(), closed);
             }
@@ -212,10 +160,17 @@ public final class ReplicaStateLimits {
     }
 
     private void computeLimits() {
-        scarce = countProducers(counts(Usage::producers));
-        countAborted(counts(Usage::abortedBytes));
+        Map<String, Long> byHolder = new HashMap<>();
+        for (Usage replica : usage.values()) {
+            replica.producerBytes()
+                    .forEach((owner, bytes) ->
+                            byHolder.merge(ProducerBudget.holder(replica.id(), owner), bytes, Long::sum));
+        }
+        producerBytes = byHolder;
+        abortedBytes = usage.values().stream().mapToLong(Usage::abortedBytes).sum();
+        int abortedLimit = fairLimit(counts(Usage::abortedBytes), HeapShare.ABORTED_TRANSACTIONS.bytes(heap));
         fullPartitions = usage.values().stream()
-                .filter(replica -> isFull(replica.producers(), replica::abortedBytes))
+                .filter(replica -> replica.abortedBytes() >= abortedLimit)
                 .map(Usage::id)
                 .collect(Collectors.toUnmodifiableSet());
         // Derive the segment limit from half of the segments' heap share, because their indexes need the other half.
@@ -224,26 +179,6 @@ public final class ReplicaStateLimits {
 
     private int[] counts(ToIntFunction<Usage> count) {
         return usage.values().stream().mapToInt(count).toArray();
-    }
-
-    void countAborted(int[] bytes) {
-        abortedBytes = Arrays.stream(bytes).asLongStream().sum();
-        abortedLimit = fairLimit(bytes, HeapShare.ABORTED_TRANSACTIONS.bytes(heap));
-    }
-
-    /**
-     * Recomputes the producer limit from each partition's number of producers. Returns whether idle producers should
-     * expire early, which starts before any partition reaches its limit.
-     */
-    boolean countProducers(int[] counts) {
-        long capacity = HeapShare.PRODUCERS.bytes(heap) / PRODUCER_BYTES;
-        long total = Arrays.stream(counts).asLongStream().sum();
-        int peers = peersProducerLimit.getAsInt();
-        producerBytes = PRODUCER_BYTES * total;
-        ownProducerLimit = fairLimit(counts, capacity);
-        // The cap at half of the capacity protects the heap if one partition is flooded between two updates.
-        producerLimit = (int) Math.min(Math.min(maxProducers, capacity / 2), Math.min(ownProducerLimit, peers));
-        return total > capacity / 4 || peers != UNLIMITED;
     }
 
     /**

@@ -5,11 +5,12 @@ import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.metadata.RecoveryRules;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Outcome;
+import io.raftlog.partition.ActiveProducer;
 import io.raftlog.partition.LatestTransaction;
 import io.raftlog.partition.LocalPartition;
-import io.raftlog.partition.PartitionCheckpoint.Producer;
 import io.raftlog.partition.TransactionEnd;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
@@ -62,7 +63,7 @@ public final class OrphanedTransactions {
      */
     private final Map<String, Instant> aborted = new ConcurrentHashMap<>();
 
-    private record Orphan(LocalPartition partition, Producer producer, LatestTransaction open) {}
+    private record Orphan(LocalPartition partition, ActiveProducer producer, LatestTransaction open) {}
 
     /** @param recovered whether the cluster was ever recovered from a lost majority */
     public OrphanedTransactions(
@@ -93,7 +94,8 @@ public final class OrphanedTransactions {
                                 orphan.producer().epoch(),
                                 orphan.open().number(),
                                 outcome == Outcome.COMMITTED,
-                                now.toEpochMilli()));
+                                now.toEpochMilli(),
+                                UserShare.NO_OWNER));
             }
         }
         return INTERVAL;
@@ -141,7 +143,7 @@ public final class OrphanedTransactions {
                         .status()
                         .filter(status -> partition.lastStableOffset() < status.highWatermark())
                         .isPresent();
-        return (anyOpen ? partition.producers() : List.<Producer>of())
+        return (anyOpen ? partition.producers(0) : List.<ActiveProducer>of())
                 .stream()
                         .flatMap(producer -> Stream.ofNullable(producer.transaction())
                                 .filter(latest ->

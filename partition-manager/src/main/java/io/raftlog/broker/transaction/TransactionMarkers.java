@@ -97,7 +97,8 @@ public final class TransactionMarkers {
                         transaction.epoch(),
                         transaction.number(),
                         transaction.phase() == Phase.PREPARE_COMMIT,
-                        clock.millis()))
+                        clock.millis(),
+                        transaction.owner()))
                 .whenComplete((result, failure) -> {
                     if (result instanceof AppendResult.Appended) {
                         report(marker);

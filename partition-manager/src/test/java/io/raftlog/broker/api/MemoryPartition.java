@@ -2,12 +2,12 @@ package io.raftlog.broker.api;
 
 import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.ActiveProducer;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.EpochEnd;
 import io.raftlog.partition.FetchResult;
 import io.raftlog.partition.Isolation;
 import io.raftlog.partition.LocalPartition;
-import io.raftlog.partition.PartitionCheckpoint;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.partition.TransactionEnd;
 import io.raftlog.protocol.ErrorCode;
@@ -56,7 +56,7 @@ public final class MemoryPartition implements LocalPartition {
     public int leaderEpoch = EPOCH;
 
     /** Producers whose transactions are open from offset 0 on. */
-    public final List<PartitionCheckpoint.Producer> inTransaction = new ArrayList<>();
+    public final List<ActiveProducer> inTransaction = new ArrayList<>();
 
     public long highWatermark;
     long logStart;
@@ -82,7 +82,7 @@ public final class MemoryPartition implements LocalPartition {
     }
 
     @Override
-    public synchronized List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches) {
+    public synchronized List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches, String owner) {
         appends.add(batches.size());
         return batches.stream().map(this::append).toList();
     }
@@ -114,7 +114,7 @@ public final class MemoryPartition implements LocalPartition {
     }
 
     @Override
-    public CompletableFuture<AppendResult> append(ByteBuffer batch, long number) {
+    public CompletableFuture<AppendResult> append(ByteBuffer batch, long number, String owner) {
         return append(batch);
     }
 
@@ -260,7 +260,7 @@ public final class MemoryPartition implements LocalPartition {
     }
 
     @Override
-    public List<PartitionCheckpoint.Producer> producers() {
+    public List<ActiveProducer> producers(int maxOthers) {
         return List.copyOf(inTransaction);
     }
 

@@ -93,7 +93,7 @@ class PendingAppendsProperties {
                 if (partition.leaderId == MemoryNode.NODE) {
                     appended.add(number);
                 }
-                return to.append(batches);
+                return to.append(batches, "");
             }));
         }
 

@@ -87,7 +87,7 @@ class ProduceHandlerTest {
                 orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false, List.of()));
         ByteBuffer gap = EmptyBatch.spanning(0, 1_000_000, 0);
 
-        var result = handler.copy(orders.partitionId(0), List.of(gap, dated(CompressionCodec.GZIP, 0, 1)))
+        var result = handler.copy(orders.partitionId(0), "", List.of(gap, dated(CompressionCodec.GZIP, 0, 1)))
                 .join();
 
         assertThat(result).isEqualTo(1_000_002L);
@@ -103,23 +103,24 @@ class ProduceHandlerTest {
         List<ByteBuffer> gaps = Collections.nCopies(600, EmptyBatch.spanning(0, Integer.MAX_VALUE, 0));
 
         node.host(id).holdBack = true;
-        var first = handler.copy(id, gaps);
-        assertThat(MemoryNode.refusal(handler.copy(orders.partitionId(1), gaps)).code())
+        var first = handler.copy(id, "", gaps);
+        assertThat(MemoryNode.refusal(handler.copy(orders.partitionId(1), "", gaps))
+                        .code())
                 .isEqualTo(ErrorCode.BUSY);
         node.host(id).holdBack = false;
         node.host(id).release();
         assertThat(first).isCompleted();
-        assertThat(handler.copy(id, gaps)).isCompleted();
+        assertThat(handler.copy(id, "", gaps)).isCompleted();
 
         node.host(id).belowSegmentLimit = false;
-        assertThat(MemoryNode.refusal(handler.copy(id, gaps)).code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
-        assertThat(handler.copy(id, List.of(MemoryNode.batch(10)))).isCompleted();
+        assertThat(MemoryNode.refusal(handler.copy(id, "", gaps)).code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
+        assertThat(handler.copy(id, "", List.of(MemoryNode.batch(10)))).isCompleted();
     }
 
     @Test
     void aRequestWithTooManyCopiesOrNoneIsRefused() {
         for (int count : new int[] {0, 1001}) {
-            var result = handler.copy(orders.partitionId(0), Collections.nCopies(count, MemoryNode.batch(10)));
+            var result = handler.copy(orders.partitionId(0), "", Collections.nCopies(count, MemoryNode.batch(10)));
 
             assertThat(MemoryNode.refusal(result).message())
                     .isEqualTo(count + " batches in one request, not 1 to 1000");
@@ -243,8 +244,8 @@ class ProduceHandlerTest {
         node.codecs = waiting::add;
         node.host(id).loseLeadershipTo(3);
         var refused =
-                handler.append(id, "", List.of(MemoryNode.batch(10)), order).get(0);
-        var later = handler.append(id, "", List.of(keyed(CompressionCodec.GZIP, "k")), order)
+                handler.append(id, "", "", List.of(MemoryNode.batch(10)), order).get(0);
+        var later = handler.append(id, "", "", List.of(keyed(CompressionCodec.GZIP, "k")), order)
                 .get(0);
         order.refusalSent(id);
         node.host(id).loseLeadershipTo(MemoryNode.NODE);
@@ -263,12 +264,12 @@ class ProduceHandlerTest {
         PartitionId id = orders.partitionId(0);
         var order = new AppendOrder();
         node.host(id).loseLeadershipTo(3);
-        MemoryNode.failure(
-                handler.append(id, "", List.of(MemoryNode.batch(10, 7)), order).get(0));
+        MemoryNode.failure(handler.append(id, "", "", List.of(MemoryNode.batch(10, 7)), order)
+                .get(0));
         node.host(id).loseLeadershipTo(MemoryNode.NODE);
 
-        var retry =
-                handler.append(id, "", List.of(MemoryNode.batch(10, 7)), order).get(0);
+        var retry = handler.append(id, "", "", List.of(MemoryNode.batch(10, 7)), order)
+                .get(0);
 
         assertThat(retry.join().baseOffset()).isZero();
     }
@@ -279,7 +280,7 @@ class ProduceHandlerTest {
         var order = new AppendOrder();
         node.host(id).loseLeadershipTo(3);
         MemoryNode.failure(
-                handler.append(id, "", List.of(MemoryNode.batch(10)), order).get(0));
+                handler.append(id, "", "", List.of(MemoryNode.batch(10)), order).get(0));
 
         for (int i = 0; i < 1_000; i++) {
             order.tick(true);
@@ -309,10 +310,10 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(1)).loseLeadershipTo(3);
 
         Refusal leader = MemoryNode.refusal(onFullDisk
-                .append(orders.partitionId(0), "", List.of(MemoryNode.batch(10)))
+                .append(orders.partitionId(0), "", "", List.of(MemoryNode.batch(10)))
                 .get(0));
         Refusal follower = MemoryNode.refusal(onFullDisk
-                .append(orders.partitionId(1), "", List.of(MemoryNode.batch(10)))
+                .append(orders.partitionId(1), "", "", List.of(MemoryNode.batch(10)))
                 .get(0));
 
         assertThat(leader).isEqualTo(full);
@@ -335,7 +336,7 @@ class ProduceHandlerTest {
     void batchesThatArriveWithoutALeaderAreAppendedOnceThisReplicaLeads() {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
-        var results = withLeaderWait.append(orders.partitionId(0), "", List.of(sequenced(10), sequenced(10)));
+        var results = withLeaderWait.append(orders.partitionId(0), "", "", List.of(sequenced(10), sequenced(10)));
         assertThat(results).noneMatch(CompletableFuture::isDone);
         node.host(orders.partitionId(0)).loseLeadershipTo(MemoryNode.NODE);
 
@@ -349,7 +350,7 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         var result = withLeaderWait
-                .append(orders.partitionId(0), "", List.of(sequenced(10)))
+                .append(orders.partitionId(0), "", "", List.of(sequenced(10)))
                 .get(0);
         node.host(orders.partitionId(0)).loseLeadershipTo(3);
         assertThat(MemoryNode.failure(result).leader())
@@ -362,7 +363,7 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         assertThat(withLeaderWait
-                        .append(orders.partitionId(0), "", List.of(sequenced(10)))
+                        .append(orders.partitionId(0), "", "", List.of(sequenced(10)))
                         .get(0))
                 .isNotDone();
     }
@@ -373,7 +374,7 @@ class ProduceHandlerTest {
         node.suspected.add(3);
 
         var result = withLeaderWait
-                .append(orders.partitionId(0), "", List.of(sequenced(10)))
+                .append(orders.partitionId(0), "", "", List.of(sequenced(10)))
                 .get(0);
         for (int i = 0; i < 3; i++) {
             assertThat(result).isNotDone();
@@ -383,14 +384,14 @@ class ProduceHandlerTest {
         assertThat(MemoryNode.refusal(result).code()).isEqualTo(ErrorCode.NOT_LEADER);
         assertThat(node.host(orders.partitionId(0)).waiting()).isZero();
         var next = withLeaderWait
-                .append(orders.partitionId(0), "", List.of(sequenced(10)))
+                .append(orders.partitionId(0), "", "", List.of(sequenced(10)))
                 .get(0);
         assertThat(MemoryNode.refusal(next).code())
                 .as("a producer that gives up now must know that nothing was written")
                 .isEqualTo(ErrorCode.NOT_LEADER);
         node.runTimers();
         assertThat(withLeaderWait
-                        .append(orders.partitionId(0), "", List.of(sequenced(10)))
+                        .append(orders.partitionId(0), "", "", List.of(sequenced(10)))
                         .get(0))
                 .isNotDone();
     }
@@ -400,7 +401,7 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         var result = withLeaderWait
-                .append(orders.partitionId(0), "", List.of(MemoryNode.batch(10)))
+                .append(orders.partitionId(0), "", "", List.of(MemoryNode.batch(10)))
                 .get(0);
 
         assertThat(MemoryNode.refusal(result).code()).isEqualTo(ErrorCode.NOT_LEADER);
@@ -415,7 +416,7 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         var first = withLeaderWait
-                .append(orders.partitionId(0), "", List.of(sequenced(600_000)))
+                .append(orders.partitionId(0), "", "", List.of(sequenced(600_000)))
                 .get(0);
 
         assertThat(MemoryNode.refusal(first).code()).isEqualTo(ErrorCode.NOT_LEADER);
@@ -426,10 +427,10 @@ class ProduceHandlerTest {
         node.host(orders.partitionId(0)).loseLeadershipTo(0);
 
         var small = withLeaderWait
-                .append(orders.partitionId(0), "", List.of(sequenced(10)))
+                .append(orders.partitionId(0), "", "", List.of(sequenced(10)))
                 .get(0);
         var large = withLeaderWait
-                .append(orders.partitionId(0), "", List.of(sequenced(600_000)))
+                .append(orders.partitionId(0), "", "", List.of(sequenced(600_000)))
                 .get(0);
         assertThat(MemoryNode.refusal(large).code()).isEqualTo(ErrorCode.NOT_LEADER);
         node.host(orders.partitionId(0)).loseLeadershipTo(MemoryNode.NODE);
@@ -470,8 +471,8 @@ class ProduceHandlerTest {
         ByteBuffer broken = MemoryNode.batch(10);
         broken.put(broken.limit() - 1, (byte) (broken.get(broken.limit() - 1) ^ 1));
 
-        var results =
-                handler.append(orders.partitionId(0), "", List.of(MemoryNode.batch(10), broken, MemoryNode.batch(10)));
+        var results = handler.append(
+                orders.partitionId(0), "", "", List.of(MemoryNode.batch(10), broken, MemoryNode.batch(10)));
 
         assertThat(results.get(0).join().baseOffset()).isZero();
         assertThat(MemoryNode.refusal(results.get(1)).code()).isEqualTo(ErrorCode.CORRUPT_BATCH);
@@ -479,6 +480,6 @@ class ProduceHandlerTest {
     }
 
     private CompletableFuture<AppendResult.Appended> handle(PartitionId id, ByteBuffer batch) {
-        return handler.append(id, "", List.of(batch)).get(0);
+        return handler.append(id, "", "", List.of(batch)).get(0);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.broker.MemoryMetadata;
+import io.raftlog.broker.cluster.liveness.ProducerPressure;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
@@ -39,7 +40,7 @@ class IdleReplicasTest {
     private final MemoryMetadata metadata = new MemoryMetadata(1);
     private final PartitionId id = metadata.create("orders", 1, 1).partitionId(0);
     private final ExecutorService executor = Executors.newSingleThreadExecutor();
-    private final ReplicaStateLimits limits = new ReplicaStateLimits(1_000, Duration.ofDays(1), 1L << 30);
+    private final ReplicaStateLimits limits = new ReplicaStateLimits(Duration.ofDays(1), 1L << 30);
     private final Set<PartitionId> busy = new HashSet<>();
 
     private DataDirectory directory;
@@ -56,7 +57,7 @@ class IdleReplicasTest {
                 "cluster.nodes", "1@127.0.0.1:9501")));
         replicas = new OpenReplicas(
                 directory,
-                new PartitionReplica.Settings(1 << 20, 1024, 1_000),
+                new PartitionReplica.Settings(1 << 20, 1024),
                 executor,
                 new PartitionReplica.Seeds(
                         (node, group, index) -> {
@@ -122,7 +123,9 @@ class IdleReplicasTest {
 
         assertThat(one).isPositive();
         assertThat(producerBytesAt(FULL_PASS_NANOS - 1)).isEqualTo(one);
-        assertThat(producerBytesAt(FULL_PASS_NANOS)).isEqualTo(2 * one);
+        assertThat(producerBytesAt(FULL_PASS_NANOS))
+                .isGreaterThan(one)
+                .isEqualTo(replica.producerBytes().get("User:ann"));
     }
 
     @Test
@@ -130,9 +133,14 @@ class IdleReplicasTest {
         appendAs(7);
         assertThat(producerBytesAt(0)).isPositive();
 
-        limits.watchPeers(() -> 5);
+        limits.watchPeers(() -> new ProducerPressure(1, Map.of("User:ann", 0L)));
         limits.update(replicas, 1);
-        assertThat(limits.producerLimit()).isEqualTo(5);
+        assertThat(limits.transactionRefusal(replicas, full -> false, id, 8, "User:ann"))
+                .isPresent();
+        assertThat(limits.transactionRefusal(replicas, full -> false, id, 7, "User:ann"))
+                .isEmpty();
+        assertThat(limits.transactionRefusal(replicas, full -> false, id, 8, "User:bob"))
+                .isEmpty();
 
         replicas.retire(id);
         assertThat(producerBytesAt(2)).isZero();
@@ -140,13 +148,15 @@ class IdleReplicasTest {
 
     private long producerBytesAt(long nowNanos) {
         limits.update(replicas, nowNanos);
-        return limits.producerBytes();
+        return limits.producers().usedBytes();
     }
 
     private void appendAs(long producerId) throws Exception {
         var builder = new RecordBatchBuilder(CompressionCodec.NONE, 1 << 20);
         builder.tryAppend(1_000, null, ByteBuffer.allocate(1), List.of());
-        assertThat(replica.append(builder.build(producerId, (short) 0, 0)).get(1, TimeUnit.MINUTES))
+        assertThat(replica.append(List.of(builder.build(producerId, (short) 0, 0)), "User:ann")
+                        .get(0)
+                        .get(1, TimeUnit.MINUTES))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 }

@@ -12,8 +12,8 @@ import io.raftlog.metadata.transaction.Transaction.Phase;
 import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.ActiveProducer;
 import io.raftlog.partition.LatestTransaction;
-import io.raftlog.partition.PartitionCheckpoint;
 import io.raftlog.partition.RecentBatch;
 import io.raftlog.partition.TransactionEnd;
 import java.time.Duration;
@@ -113,8 +113,8 @@ class TransactionMarkersTest {
         MemoryPartition partition = node.host(id);
         partition.leaderEpoch = 2_000_000;
         partition.highWatermark = 3;
-        partition.inTransaction.add(new PartitionCheckpoint.Producer(
-                7, (short) 0, List.of(new RecentBatch(0, 3, 0)), new LatestTransaction(1, 0, -1)));
+        partition.inTransaction.add(new ActiveProducer(
+                7, (short) 0, List.of(new RecentBatch(0, 3, 0)), new LatestTransaction(1, 0, -1), -1));
         return partition;
     }
 

@@ -44,14 +44,10 @@ class SeedManifestTest {
         assertThatThrownBy(() -> new SeedFile(SeedFile.CHECKPOINT, size)).isInstanceOf(IllegalArgumentException.class);
     }
 
-    /**
-     * A producer takes up to 306 bytes in a checkpoint, and {@code partition.max.producers} allows up to five million
-     * producers.
-     */
+    /** The producers of one partition may take about 1 GiB. */
     @Test
     void theCheckpointOfAsManyProducersAsAPartitionMayHaveIsAccepted() {
-        assertThatCode(() -> new SeedFile(SeedFile.CHECKPOINT, 5_000_000L * 306))
-                .doesNotThrowAnyException();
+        assertThatCode(() -> new SeedFile(SeedFile.CHECKPOINT, 3L << 29)).doesNotThrowAnyException();
     }
 
     @Test

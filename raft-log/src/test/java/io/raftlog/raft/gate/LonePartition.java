@@ -44,8 +44,7 @@ import org.jspecify.annotations.Nullable;
 final class LonePartition implements AutoCloseable {
     static final PartitionId ID = new PartitionId(PartitionId.toTopicId(new UUID(5, 5L << 32)), 0);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
-    private static final PartitionReplica.Settings SETTINGS =
-            new PartitionReplica.Settings(4 << 10, 1024, Integer.MAX_VALUE);
+    private static final PartitionReplica.Settings SETTINGS = new PartitionReplica.Settings(4 << 10, 1024);
 
     /** Periodic checkpoints are off, because the tests depend on where the last checkpoint is. */
     private static final RaftLogPolicy NO_PERIODIC_CHECKPOINTS =

@@ -429,7 +429,7 @@
 
 - subject: producers of a partition
   kafka: tracks any number, each for a day
-  raftlog: tracks up to `partition.max.producers`, 250,000 by default, and rejects further producers. The limit is lower with a small heap, or while a node's heap for producers is scarce. Then, and above 8,192, idle producers expire after 15 minutes
+  raftlog: evicts the longest idle if the heap is scarce or there are more than 65,536, but none within 15 minutes. Then it throttles the user who holds most. `DescribeProducers` lists open transactions, and the latest 50,000 others in a response
   reason: they are in the heap and in each checkpoint ([design](../design/write-path.md#producer-state))
 
 - subject: an unknown producer whose batch has a sequence above 0

@@ -28,6 +28,7 @@ public final class ProduceBugs {
     public static List<CompletableFuture<AppendResult.Appended>> refusedIfBusy(
             ProduceHandler handler,
             PartitionId id,
+            String owner,
             String transactionalId,
             List<ByteBuffer> batches,
             AppendOrder order) {
@@ -40,7 +41,7 @@ public final class ProduceBugs {
                         .toFuture());
             } else {
                 pending.addAndGet(bytes);
-                results.add(handler.append(id, transactionalId, List.of(batch))
+                results.add(handler.append(id, owner, transactionalId, List.of(batch))
                         .get(0)
                         .whenComplete((result, failure) -> pending.addAndGet(-bytes)));
             }

@@ -107,7 +107,7 @@ final class HeartbeatReceiver implements AutoCloseable {
                 addresses(heartbeat.getKafkaAddressesMap()),
                 addresses(heartbeat.getClientAddressesMap()),
                 heartbeat.getNewestLevel(),
-                heartbeat.getProducerLimit(),
+                new ProducerPressure(heartbeat.getProducerEviction(), heartbeat.getThrottledHoldersMap()),
                 heartbeat.getFullPartitionsList().stream()
                         .map(Protos::partitionId)
                         .collect(Collectors.toSet()),

@@ -234,14 +234,12 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         return last == null || suspects(node) ? 0 : last.newestLevel();
     }
 
-    /** The limit on producers per partition: the lowest value that any unsuspected node has announced. */
-    public int producerLimit() {
+    /** The highest pressure that any unsuspected node has announced. */
+    public ProducerPressure producerPressure() {
         return lastBeats.entrySet().stream()
                 .filter(last -> !suspects(last.getKey()))
-                .mapToInt(last -> last.getValue().producerLimit())
-                .filter(limit -> limit > 0)
-                .min()
-                .orElse(Integer.MAX_VALUE);
+                .map(last -> last.getValue().producers())
+                .reduce(ProducerPressure.NONE, ProducerPressure::max);
     }
 
     /** Whether an unsuspected node has announced that its replica has no room for another transaction. */

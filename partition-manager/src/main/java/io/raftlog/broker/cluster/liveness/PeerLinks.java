@@ -24,7 +24,7 @@ public interface PeerLinks extends AutoCloseable {
      * @param kafkaAddresses the advertised address of each of the node's Kafka listeners, by name
      * @param clientAddresses the same for the node's gRPC listeners
      * @param newestLevel the highest cluster level that the node supports
-     * @param producerLimit how many producers the node can track per partition
+     * @param producers how scarce the node's heap for producer state is
      * @param fullPartitions the partitions whose replica on the node has no room for the marker of another transaction
      */
     record Beat(
@@ -36,7 +36,7 @@ public interface PeerLinks extends AutoCloseable {
             Map<String, NodeAddress> kafkaAddresses,
             Map<String, NodeAddress> clientAddresses,
             int newestLevel,
-            int producerLimit,
+            ProducerPressure producers,
             Set<PartitionId> fullPartitions,
             NodeCondition condition) {}
 

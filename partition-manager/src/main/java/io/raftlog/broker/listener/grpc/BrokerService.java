@@ -87,6 +87,7 @@ final class BrokerService {
                 (caller, request) -> CompletableFuture.completedFuture(handlers.produce()
                         .append(
                                 Protos.partitionId(request.getPartition()),
+                                api.authorizer().owner(caller),
                                 request.getTransactionalId(),
                                 buffers(request.getBatchesList()))),
                 (batches, result) -> batches.forEach(batch -> batch.whenComplete(
@@ -209,7 +210,10 @@ final class BrokerService {
         }
         pacer.charge(caller, request.getSerializedSize());
         return handlers.produce()
-                .copy(Protos.partitionId(request.getPartition()), buffers(request.getBatchesList()))
+                .copy(
+                        Protos.partitionId(request.getPartition()),
+                        api.authorizer().owner(caller),
+                        buffers(request.getBatchesList()))
                 .thenApply(next ->
                         AppendCopiesResponse.newBuilder().setNextOffset(next).build());
     }

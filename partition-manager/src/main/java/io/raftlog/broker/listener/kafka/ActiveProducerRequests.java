@@ -3,8 +3,8 @@ package io.raftlog.broker.listener.kafka;
 import static io.raftlog.broker.access.Permission.Operation.READ;
 
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.ActiveProducer;
 import io.raftlog.partition.LatestTransaction;
-import io.raftlog.partition.PartitionCheckpoint.Producer;
 import io.raftlog.partition.RecentBatch;
 import io.raftlog.protocol.Names;
 import io.raftlog.record.Sequences;
@@ -29,6 +29,12 @@ import org.apache.kafka.common.requests.DescribeProducersRequest;
  * <p>Thread-safe.
  */
 final class ActiveProducerRequests {
+    /**
+     * The producers without an open transaction that a response may list. Each takes several times as much heap in a
+     * response as in its partition.
+     */
+    private static final int MAX_PRODUCERS = 50_000;
+
     private final KafkaBackend backend;
 
     ActiveProducerRequests(KafkaBackend backend) {
@@ -44,14 +50,21 @@ final class ActiveProducerRequests {
 
     private DescribeProducersResponseData describe(DescribeProducersRequestData request, RequestAccess access) {
         Predicate<String> isKept = Duplicates.limiter(Duplicates.MAX_REPETITIONS);
+        int partitions = request.topics().stream()
+                .mapToInt(topic -> topic.partitionIndexes().size())
+                .sum();
+        int maxEach = MAX_PRODUCERS / Math.max(1, partitions);
         return new DescribeProducersResponseData()
                 .setTopics(request.topics().stream()
-                        .map(topic -> describe(topic, isKept, access))
+                        .map(topic -> describe(topic, maxEach, isKept, access))
                         .toList());
     }
 
     private TopicResponse describe(
-            DescribeProducersRequestData.TopicRequest topic, Predicate<String> isKept, RequestAccess access) {
+            DescribeProducersRequestData.TopicRequest topic,
+            int maxEach,
+            Predicate<String> isKept,
+            RequestAccess access) {
         boolean valid = Names.isName(topic.name());
         Errors error = valid ? access.check(READ.topic(topic.name())) : Errors.INVALID_TOPIC_EXCEPTION;
         return new TopicResponse()
@@ -59,17 +72,18 @@ final class ActiveProducerRequests {
                 .setPartitions(topic.partitionIndexes().stream()
                         .filter(partition -> !valid || isKept.test(topic.name() + "/" + partition))
                         .map(partition -> error == Errors.NONE
-                                ? describe(topic.name(), partition)
+                                ? describe(topic.name(), partition, maxEach)
                                 : new PartitionResponse()
                                         .setPartitionIndex(partition)
                                         .setErrorCode(error.code()))
                         .toList());
     }
 
-    private PartitionResponse describe(String topic, int partition) {
+    private PartitionResponse describe(String topic, int partition, int max) {
         var response = new PartitionResponse().setPartitionIndex(partition);
         Optional<PartitionId> id = backend.partition(topic, Uuid.ZERO_UUID, partition);
-        Optional<Collection<Producer>> producers = id.flatMap(backend.replicas()::producers);
+        Optional<Collection<ActiveProducer>> producers =
+                id.flatMap(found -> backend.replicas().producers(found, max));
         if (id.isEmpty()) {
             return response.setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
         } else if (producers.isEmpty()) {
@@ -79,7 +93,7 @@ final class ActiveProducerRequests {
                 producers.get().stream().map(ActiveProducerRequests::state).toList());
     }
 
-    private static ProducerState state(Producer producer) {
+    private static ProducerState state(ActiveProducer producer) {
         ProducerState state = new ProducerState()
                 .setProducerId(producer.id())
                 .setProducerEpoch(producer.epoch())

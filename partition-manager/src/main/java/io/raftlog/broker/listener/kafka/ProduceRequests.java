@@ -114,7 +114,11 @@ final class ProduceRequests {
         }
 
         private ProduceRound start(KafkaRequest first) {
-            return backend.produceRounds().start(((ProduceRequest) first.body()).transactionalId(), first.order());
+            String owner = backend.api()
+                    .authorizer()
+                    .owner(backend.access(first.context()).caller());
+            return backend.produceRounds()
+                    .start(owner, ((ProduceRequest) first.body()).transactionalId(), first.order());
         }
     }
 

@@ -274,7 +274,7 @@ final class TransactionRequests {
             case STALE_PRODUCER_EPOCH -> supportsFenced ? Errors.PRODUCER_FENCED : Errors.INVALID_PRODUCER_EPOCH;
             case UNKNOWN_PRODUCER -> Errors.INVALID_PRODUCER_ID_MAPPING;
             // The client retries, which is safe because every command is idempotent.
-            case METADATA_UNAVAILABLE, NOT_READY -> Errors.COORDINATOR_NOT_AVAILABLE;
+            case METADATA_UNAVAILABLE, NOT_READY, BUSY -> Errors.COORDINATOR_NOT_AVAILABLE;
             default -> KafkaErrors.of(refusal.code());
         };
     }

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the heartbeat stream between two nodes over real connections. */
 class HeartbeatStreamTest {
+    private static final ProducerPressure PRESSURE = new ProducerPressure(0.5, Map.of("User:ann", 77L));
     private static final PartitionId FULL = new PartitionId(new UUID(2, 0), 1);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final LivenessSettings SETTINGS = new LivenessSettings(Duration.ofMillis(20), Duration.ofMinutes(5));
@@ -59,7 +60,7 @@ class HeartbeatStreamTest {
                                 Map.of(),
                                 Map.of(),
                                 1,
-                                77,
+                                PRESSURE,
                                 Set.of(FULL),
                                 NodeCondition.UNKNOWN)));
     }
@@ -94,7 +95,7 @@ class HeartbeatStreamTest {
             takesNoRecords.set(true);
             awaitMayLead(watcher, false);
             assertThat(watcher.suspects(WATCHED)).isFalse();
-            assertThat(watcher.producerLimit()).isEqualTo(77);
+            assertThat(watcher.producerPressure()).isEqualTo(PRESSURE);
             assertThat(watcher.isFull(FULL)).isTrue();
 
             takesNoRecords.set(false);
@@ -135,7 +136,7 @@ class HeartbeatStreamTest {
 
             heartbeats.close();
             awaitHealth(watcher, PeerHealth.State.SUSPECTED, "the node is starting or stopping");
-            await().atMost(DEADLINE).until(() -> watcher.producerLimit() == Integer.MAX_VALUE);
+            await().atMost(DEADLINE).until(() -> watcher.producerPressure().equals(ProducerPressure.NONE));
             assertThat(watcher.isFull(FULL)).isFalse();
             ports.stop(WATCHED);
             awaitHealth(watcher, PeerHealth.State.SUSPECTED, "nothing listens at");

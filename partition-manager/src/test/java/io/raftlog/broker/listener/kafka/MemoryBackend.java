@@ -15,6 +15,7 @@ import io.raftlog.broker.cluster.liveness.NodeCondition;
 import io.raftlog.broker.cluster.liveness.PeerLinks;
 import io.raftlog.broker.cluster.liveness.PreVoteRequest;
 import io.raftlog.broker.cluster.liveness.PreVoteResponse;
+import io.raftlog.broker.cluster.liveness.ProducerPressure;
 import io.raftlog.broker.cluster.liveness.ReportedLeaders;
 import io.raftlog.broker.config.LivenessSettings;
 import io.raftlog.broker.config.NodeConfig;
@@ -89,7 +90,7 @@ final class MemoryBackend {
                         Map.of(NodeConfig.Listener.DEFAULT, new NodeAddress("127.0.0.1", 9093)),
                         Map.of(),
                         1,
-                        Integer.MAX_VALUE,
+                        ProducerPressure.NONE,
                         Set.of(),
                         NodeCondition.UNKNOWN));
         return liveness;
