@@ -561,6 +561,9 @@ record Serving(
                                         .ofProducer(producerId)
                                         .map(Transaction::owner)
                                         .orElse(UserShare.NO_OWNER)));
+        node.budgetWatch()
+                .add(() -> TransactionCapacity.pressure(
+                        node.images().transactions(), node.config().transactions()));
         TransactionMarkers markers = new TransactionMarkers(
                 node.images(), storage.replicas(), recovery.orphans(), coordinator::endTransaction, commands, clock);
         PeriodicTask marking = node.resources().add(node.tasks().create("transactions", markers::pass));

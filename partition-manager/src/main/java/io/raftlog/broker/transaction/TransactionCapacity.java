@@ -1,7 +1,10 @@
 package io.raftlog.broker.transaction;
 
 import io.raftlog.broker.config.TransactionLimits;
+import io.raftlog.broker.runtime.BudgetPressure;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.metadata.access.UserShare;
+import io.raftlog.metadata.transaction.OwnedBytes;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transactions;
 import io.raftlog.metadata.v1.TransactionChange;
@@ -55,6 +58,22 @@ public final class TransactionCapacity {
                 .map(Transaction::owner)
                 .filter(owner -> transactions.unfinishedBytes().hasReachedShare(owner, limits.maxIdBytes()))
                 .flatMap(owner -> shareRefusal("open transactions", owner, hint));
+    }
+
+    /** The higher of the pressures on ids and on open transactions. Eviction keeps the first low. */
+    public static BudgetPressure pressure(Transactions transactions, TransactionLimits limits) {
+        BudgetPressure ids = pressure(transactions.idBytes(), 2 * limits.maxIdBytes());
+        BudgetPressure open = pressure(transactions.unfinishedBytes(), limits.maxIdBytes());
+        return ids.ratio() > open.ratio() ? ids : open;
+    }
+
+    private static BudgetPressure pressure(OwnedBytes bytes, long limit) {
+        return BudgetPressure.of(
+                HeapShare.TRANSACTIONS.label(),
+                limit,
+                bytes.total(),
+                bytes.byOwner(),
+                "raise transactional.ids.max.bytes or the heap; see the transactions: raftlog transaction list");
     }
 
     /** Names the owner only in the log, because the caller may be another user. */

@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -160,25 +162,41 @@ public final class TransactionExpiration {
      * the cluster with ids therefore loses only its own, until it has as few as the others.
      */
     private static List<Transaction> largestOwnerFirst(List<Transaction> unused) {
-        record Candidate(Transaction transaction, long ownerBytes) {}
+        return largestFirst(unused, Transaction::owner, TransactionExpiration::largestCohortFirst);
+    }
+
+    /**
+     * Sorts one owner's unused ids by cohort: the ids that have had about equally many transactions. One-time ids then
+     * evict each other, whatever their names, and not the id of a long-lived producer that is idle.
+     */
+    private static List<Transaction> largestCohortFirst(List<Transaction> unused) {
+        return largestFirst(
+                unused,
+                transaction -> Long.highestOneBit(transaction.number()),
+                TransactionExpiration::inOrderOfEviction);
+    }
+
+    /** Groups ids by a key, sorts each group, and always takes the next id from the group with the most bytes left. */
+    private static List<Transaction> largestFirst(
+            List<Transaction> unused, Function<Transaction, Object> key, UnaryOperator<List<Transaction>> sortGroup) {
+        record Candidate(Transaction transaction, long groupBytes) {}
         List<Candidate> candidates = new ArrayList<>(unused.size());
-        for (List<Transaction> owned : unused.stream()
-                .collect(Collectors.groupingBy(Transaction::owner))
-                .values()) {
-            long bytes = owned.stream()
+        for (List<Transaction> group :
+                unused.stream().collect(Collectors.groupingBy(key)).values()) {
+            long bytes = group.stream()
                     .mapToLong(one -> Transactions.bytesOf(one.id()))
                     .sum();
-            for (Transaction transaction : inOrderOfEviction(new ArrayList<>(owned))) {
+            for (Transaction transaction : sortGroup.apply(new ArrayList<>(group))) {
                 candidates.add(new Candidate(transaction, bytes));
                 bytes -= Transactions.bytesOf(transaction.id());
             }
         }
-        candidates.sort(Comparator.comparingLong(Candidate::ownerBytes).reversed());
+        candidates.sort(Comparator.comparingLong(Candidate::groupBytes).reversed());
         return candidates.stream().map(Candidate::transaction).toList();
     }
 
     /**
-     * Sorts one owner's unused ids for eviction, starting with the oldest ids of the longest series. A series is a set of ids that
+     * Sorts a cohort's ids for eviction, starting with the oldest ids of the longest series. A series is a set of ids that
      * differ only in their numbers. Flink uses a new id for each checkpoint and needs the newest ids to restore a job.
      * With this order, a stopped job keeps its newest ids no matter how many ids other jobs use.
      */

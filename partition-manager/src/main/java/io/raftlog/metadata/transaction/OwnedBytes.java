@@ -1,6 +1,7 @@
 package io.raftlog.metadata.transaction;
 
 import io.raftlog.metadata.access.UserShare;
+import java.util.Collections;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -19,7 +20,12 @@ public final class OwnedBytes {
         byOwner.merge(owner, bytes, (held, added) -> held + added == 0 ? null : held + added);
     }
 
-    long total() {
+    /** An unmodifiable view of each owner's part. */
+    public Map<String, Long> byOwner() {
+        return Collections.unmodifiableMap(byOwner);
+    }
+
+    public long total() {
         return total.get();
     }
 

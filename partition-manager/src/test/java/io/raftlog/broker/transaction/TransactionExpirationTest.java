@@ -3,6 +3,8 @@ package io.raftlog.broker.transaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.config.TransactionLimits;
+import io.raftlog.broker.runtime.BudgetPressure;
+import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
 import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.transaction.TransactionReply;
@@ -106,6 +108,28 @@ class TransactionExpirationTest {
 
         assertThat(transactions.bytes()).isLessThanOrEqualTo(LIMITS.maxIdBytes());
         assertThat(transactions.find("shop")).isPresent();
+        assertThat(TransactionCapacity.pressure(transactions, LIMITS).isHigh()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"shop-%d", "V1St%xGXR8", "pod%x-1-1800000000000"})
+    void oneTimeIdsOfAnyShapeDoNotEvictIdleLongLivedProducers(String shape) {
+        List<String> longLived = List.of("shop-0", "shop-1", "shop-2");
+        for (String id : longLived) {
+            TransactionChange commit = commit(id);
+            apply(TransactionChanges.enlist(id, producers, (short) 0, Set.of(), false, nowMs));
+            apply(commit);
+        }
+
+        for (int i = 10; i < 1_000; i++) {
+            pass(200);
+            commit(shape.formatted(i));
+        }
+
+        assertThat(transactions.all())
+                .map(Transaction::id)
+                .containsAll(longLived)
+                .doesNotContain(shape.formatted(10));
     }
 
     @Test
@@ -132,12 +156,16 @@ class TransactionExpirationTest {
                 .mapToObj(partition -> new PartitionId(PartitionId.toTopicId(new UUID(5, 0)), partition))
                 .collect(Collectors.toSet());
         begin("idle", "User:shop");
+        BudgetPressure warning = TransactionCapacity.pressure(transactions, LIMITS);
         Optional<Refusal> refusal = Optional.empty();
         for (int i = 0; refusal.isEmpty() && i < 1_000; i++) {
+            warning = TransactionCapacity.pressure(transactions, LIMITS);
             refusal = tryToOpen("flood" + i, "User:flooder", partitions);
             pass(1);
         }
 
+        assertThat(warning.isHigh()).isTrue();
+        assertThat(warning.holder()).isEqualTo("User:flooder");
         assertThat(refusal.orElseThrow().message())
                 .contains("open transactions", "share")
                 .doesNotContain("flooder");
