@@ -4,7 +4,6 @@ import io.raftlog.broker.cluster.liveness.ProducerPressure;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;
-import io.raftlog.partition.BatchMeta;
 import io.raftlog.partition.ProducerExpiration;
 import io.raftlog.partition.ProducerThrottle;
 import io.raftlog.protocol.ErrorCode;
@@ -16,8 +15,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps the producer state of all replicas within its share of the heap. A producer's <em>holder</em> is its user, or
- * its topic if no ACLs are enforced. As the budget fills:
+ * Keeps the producer state of all replicas within its share of the heap. As the budget fills:
  *
  * <ol>
  *   <li>The producers that have been idle longest are evicted, down to the retry window.
@@ -52,7 +50,7 @@ public final class ProducerBudget {
     /** A token bucket for each throttled holder. A token admits one producer to one partition. */
     private final Map<String, Double> tokens = new ConcurrentHashMap<>();
 
-    private volatile Map<String, Long> held = Map.of();
+    private volatile HeldBytes held;
     private volatile ProducerPressure own = ProducerPressure.NONE;
     private volatile ProducerPressure cluster = ProducerPressure.NONE;
     private long updatedNanos;
@@ -60,14 +58,11 @@ public final class ProducerBudget {
     /** @param heap the maximum heap size in bytes */
     public ProducerBudget(long heap) {
         this.capacity = Math.min(MAX_CAPACITY, HeapShare.PRODUCERS.bytes(heap));
+        this.held = new HeldBytes(capacity, Map.of());
     }
 
-    static String holder(PartitionId partition, String owner) {
-        return owner.equals(UserShare.NO_OWNER) ? "Topic:" + partition.topicId() : BatchMeta.ownerName(owner);
-    }
-
-    public long usedBytes() {
-        return held.values().stream().mapToLong(Long::longValue).sum();
+    public HeldBytes held() {
+        return held;
     }
 
     /** The pressure that this node announces. */
@@ -81,12 +76,12 @@ public final class ProducerBudget {
     }
 
     /**
-     * @param bytesByHolder the heap that each {@link #holder} has in the replicas of this node
+     * @param bytesByHolder the heap that each {@link HeldBytes#holder} has in the replicas of this node
      * @param peers what the other nodes have announced
      */
     void update(Map<String, Long> bytesByHolder, ProducerPressure peers, long nowNanos) {
-        held = bytesByHolder;
-        own = ownPressure();
+        held = new HeldBytes(capacity, bytesByHolder);
+        own = ownPressure(bytesByHolder);
         cluster = own.max(peers);
         long elapsedNanos = Math.max(0, nowNanos - updatedNanos);
         updatedNanos = nowNanos;
@@ -99,12 +94,11 @@ public final class ProducerBudget {
         });
     }
 
-    private ProducerPressure ownPressure() {
-        long used = usedBytes();
+    private ProducerPressure ownPressure(Map<String, Long> bytesByHolder) {
+        long used = held.total();
         Map<String, Long> throttled = new HashMap<>();
-        held.forEach((holder, bytes) -> {
-            // A flood between two updates can use up the capacity. Small holders are not throttled even then.
-            if (UserShare.room(capacity, used, bytes) == 0 && bytes > capacity / 4 / held.size()) {
+        bytesByHolder.forEach((holder, bytes) -> {
+            if (held.hasReachedShare(holder)) {
                 throttled.put(holder, Math.max(0, capacity - used - bytes / MAX_HELD_PER_FREE));
             }
         });
@@ -118,13 +112,16 @@ public final class ProducerBudget {
                 return Optional.empty();
             }
             return growthRefusal(partition, owner)
-                    .or(() -> !isNew || tryTakeToken(holder(partition, owner)) ? Optional.empty() : THROTTLED);
+                    .or(() ->
+                            !isNew || tryTakeToken(HeldBytes.holder(partition, owner)) ? Optional.empty() : THROTTLED);
         };
     }
 
     /** Returns a refusal if the owner cannot add any producer state to the partition. */
     Optional<Refusal> growthRefusal(PartitionId partition, String owner) {
-        return cluster.throttled().getOrDefault(holder(partition, owner), capacity) > 0 ? Optional.empty() : THROTTLED;
+        return cluster.throttled().getOrDefault(HeldBytes.holder(partition, owner), capacity) > 0
+                ? Optional.empty()
+                : THROTTLED;
     }
 
     private boolean tryTakeToken(String holder) {

@@ -3,6 +3,7 @@ package io.raftlog.broker.storage;
 import io.raftlog.broker.cluster.liveness.ProducerPressure;
 import io.raftlog.broker.runtime.FullPass;
 import io.raftlog.budget.HeapShare;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.protocol.ErrorCode;
@@ -16,7 +17,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplicaStateLimits {
     /** The value of a limit while the heap has enough room. */
-    public static final int UNLIMITED = Integer.MAX_VALUE;
+    private static final int UNLIMITED = Integer.MAX_VALUE;
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaStateLimits.class);
     private static final Duration INTERVAL = Duration.ofMillis(500);
@@ -39,8 +39,8 @@ public final class ReplicaStateLimits {
     private static final long SEGMENT_BYTES = 512;
 
     private static final Refusal TOO_MANY_ABORTED = new Refusal(
-            ErrorCode.LIMIT_EXCEEDED,
-            "a partition of the transaction has as many aborted transactions as the heap allows",
+            ErrorCode.BUSY,
+            "a topic of the transaction has used up its share of the heap for aborted transactions",
             "delete old records with raftlog topic trim, or raise the heap on every node");
 
     private final ProducerBudget producers;
@@ -49,7 +49,7 @@ public final class ReplicaStateLimits {
 
     private volatile Supplier<ProducerPressure> peers = () -> ProducerPressure.NONE;
     private volatile Supplier<Set<PartitionId>> busy = Set::of;
-    private volatile long abortedBytes;
+    private volatile HeldBytes abortedBytes = new HeldBytes(0, Map.of());
     private volatile Set<PartitionId> fullPartitions = Set.of();
 
     // These fields are used only by update.
@@ -93,7 +93,8 @@ public final class ReplicaStateLimits {
         return fullPartitions;
     }
 
-    public long abortedBytes() {
+    /** The heap for aborted transactions, by topic. */
+    public HeldBytes abortedBytes() {
         return abortedBytes;
     }
 
@@ -163,22 +164,23 @@ public final class ReplicaStateLimits {
         Map<String, Long> byHolder = new HashMap<>();
         for (Usage replica : usage.values()) {
             replica.producerBytes()
-                    .forEach((owner, bytes) ->
-                            byHolder.merge(ProducerBudget.holder(replica.id(), owner), bytes, Long::sum));
+                    .forEach((owner, bytes) -> byHolder.merge(HeldBytes.holder(replica.id(), owner), bytes, Long::sum));
         }
         producerBytes = byHolder;
-        abortedBytes = usage.values().stream().mapToLong(Usage::abortedBytes).sum();
-        int abortedLimit = fairLimit(counts(Usage::abortedBytes), HeapShare.ABORTED_TRANSACTIONS.bytes(heap));
-        fullPartitions = usage.values().stream()
-                .filter(replica -> replica.abortedBytes() >= abortedLimit)
-                .map(Usage::id)
-                .collect(Collectors.toUnmodifiableSet());
+        countAborted(usage.values().stream().collect(Collectors.toMap(Usage::id, Usage::abortedBytes)));
         // Derive the segment limit from half of the segments' heap share, because their indexes need the other half.
-        segmentLimit = fairLimit(counts(Usage::segments), HeapShare.SEGMENTS.bytes(heap) / 2 / SEGMENT_BYTES);
+        segmentLimit = fairLimit(
+                usage.values().stream().mapToInt(Usage::segments).toArray(),
+                HeapShare.SEGMENTS.bytes(heap) / 2 / SEGMENT_BYTES);
     }
 
-    private int[] counts(ToIntFunction<Usage> count) {
-        return usage.values().stream().mapToInt(count).toArray();
+    void countAborted(Map<PartitionId, Integer> bytes) {
+        Map<String, Long> byTopic = new HashMap<>();
+        bytes.forEach((id, held) -> byTopic.merge(HeldBytes.holder(id, UserShare.NO_OWNER), (long) held, Long::sum));
+        abortedBytes = new HeldBytes(HeapShare.ABORTED_TRANSACTIONS.bytes(heap), byTopic);
+        fullPartitions = bytes.keySet().stream()
+                .filter(id -> abortedBytes.hasReachedShare(HeldBytes.holder(id, UserShare.NO_OWNER)))
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     /**

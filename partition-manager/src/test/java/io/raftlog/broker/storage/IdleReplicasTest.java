@@ -148,7 +148,7 @@ class IdleReplicasTest {
 
     private long producerBytesAt(long nowNanos) {
         limits.update(replicas, nowNanos);
-        return limits.producers().usedBytes();
+        return limits.producers().held().total();
     }
 
     private void appendAs(long producerId) throws Exception {

@@ -3,6 +3,7 @@ package io.raftlog.broker.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.cluster.liveness.ProducerPressure;
+import io.raftlog.broker.runtime.BudgetPressure;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.ProducerExpiration;
@@ -17,6 +18,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -61,10 +63,10 @@ class ProducerBudgetTest {
             }
         }
 
-        System.out.println(
-                budget.usedBytes() + " of " + CAPACITY + " bytes are used, and " + peakBytes + " were after a restart");
+        System.out.println(budget.held().total() + " of " + CAPACITY + " bytes are used, and " + peakBytes
+                + " were after a restart");
         assertThat(admitted).isEqualTo(perSecond * duration.toSeconds());
-        assertThat(budget.usedBytes()).isLessThan(CAPACITY / 2);
+        assertThat(pressure().ratio()).isLessThan(0.5);
     }
 
     @Test
@@ -84,19 +86,26 @@ class ProducerBudgetTest {
     @ParameterizedTest
     @CsvSource({"User:flooder, 0, User:shop", "User:flooder, 1, User:shop", "'', 1, ''"})
     void aFloodIsSlowedButNotStoppedAndKeepsNobodyElseOut(String flooder, int topic, String shop) {
+        int warnings = 0;
         for (int minute = 0; minute < 60; minute++) {
             int admitted = 0;
             for (int i = 0; i < 60; i++) {
-                admitted += topics.get(topic).start(200, flooder);
+                int started = topics.get(topic).start(200, flooder);
+                assertThat(started == 200 || warnings > 1)
+                        .as("a warning comes first")
+                        .isTrue();
+                admitted += started;
                 assertThat(orders.start(1, shop)).isOne();
                 assertThat(topics.get(topic).throttle.tryAcquire(flooder, false))
                         .isEmpty();
                 tick();
+                warnings += pressure().isHigh() ? 1 : 0;
             }
             assertThat(admitted).as("in minute %d", minute).isPositive();
         }
 
         assertThat(peakBytes).isBetween(CAPACITY * 3 / 4, CAPACITY);
+        assertThat(pressure().holder()).isEqualTo(flooder.isEmpty() ? "Topic:flooded" : flooder);
     }
 
     @Test
@@ -115,6 +124,14 @@ class ProducerBudgetTest {
         assertThat(orders.throttle.tryAcquire("User:flooder", true)).isEmpty();
     }
 
+    private BudgetPressure pressure() {
+        return budget.held()
+                .pressure(
+                        HeapShare.PRODUCERS,
+                        id -> Optional.of(id.equals(orders.id.topicId()) ? "orders" : "flooded"),
+                        "");
+    }
+
     private void tick() {
         long nowNanos = TimeUnit.SECONDS.toNanos(second);
         Map<String, Long> held = new HashMap<>();
@@ -122,10 +139,10 @@ class ProducerBudgetTest {
             topic.state
                     .heapBytes()
                     .forEach((owner, bytes) ->
-                            held.merge(ProducerBudget.holder(topic.id, owner), partitions * bytes, Long::sum));
+                            held.merge(HeldBytes.holder(topic.id, owner), partitions * bytes, Long::sum));
         }
         budget.update(held, ProducerPressure.NONE, nowNanos);
-        peakBytes = Math.max(peakBytes, budget.usedBytes());
+        peakBytes = Math.max(peakBytes, budget.held().total());
         for (Topic topic : topics) {
             topic.retry();
             topic.state.expire(nowNanos, budget.eviction());

@@ -390,8 +390,8 @@
 
 - subject: aborted transactions of a partition
   kafka: has no limit
-  raftlog: refuses to add a partition to a transaction if its aborted transactions or its producers are at [their limit](../design/write-path.md#producer-state)
-  reason: both are in the heap, and a marker cannot be refused
+  raftlog: returns a retriable error to new transactions of a topic whose aborted ones exceed [its share of the heap](../design/write-path.md#producer-state)
+  reason: their index is in the heap, and a marker cannot be refused
 
 - subject: memory of groups
   kafka: has no limit
