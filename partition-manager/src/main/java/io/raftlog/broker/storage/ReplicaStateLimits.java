@@ -1,7 +1,7 @@
 package io.raftlog.broker.storage;
 
-import io.raftlog.broker.cluster.liveness.ProducerPressure;
 import io.raftlog.broker.runtime.FullPass;
+import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.broker.MemoryMetadata;
-import io.raftlog.broker.cluster.liveness.ProducerPressure;
 import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;

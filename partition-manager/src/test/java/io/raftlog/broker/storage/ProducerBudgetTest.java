@@ -2,8 +2,8 @@ package io.raftlog.broker.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.broker.cluster.liveness.ProducerPressure;
 import io.raftlog.broker.runtime.BudgetPressure;
+import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.ProducerExpiration;

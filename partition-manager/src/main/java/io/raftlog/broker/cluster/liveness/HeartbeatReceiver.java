@@ -1,6 +1,7 @@
 package io.raftlog.broker.cluster.liveness;
 
 import com.google.protobuf.Empty;
+import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;

@@ -2,6 +2,7 @@ package io.raftlog.broker.cluster.liveness;
 
 import io.raftlog.broker.cluster.liveness.FailureDetector.PendingPreVote;
 import io.raftlog.broker.config.LivenessSettings;
+import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.liveness;
 
+import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import java.time.Duration;

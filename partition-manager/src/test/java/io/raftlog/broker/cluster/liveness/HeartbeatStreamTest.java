@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.broker.config.LivenessSettings;
 import io.raftlog.broker.runtime.PeerPorts;
+import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.PeerPort;

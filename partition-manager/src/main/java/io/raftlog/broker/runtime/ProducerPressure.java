@@ -1,4 +1,4 @@
-package io.raftlog.broker.cluster.liveness;
+package io.raftlog.broker.runtime;
 
 import java.util.HashMap;
 import java.util.Map;
