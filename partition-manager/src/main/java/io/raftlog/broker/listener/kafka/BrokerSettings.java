@@ -139,7 +139,7 @@ final class BrokerSettings implements ConfigResources {
                 null);
     }
 
-    private static String hours(@Nullable Object milliseconds) {
+    static String hours(@Nullable Object milliseconds) {
         return String.valueOf(TimeUnit.MILLISECONDS.toHours(Long.parseLong(String.valueOf(milliseconds))));
     }
 

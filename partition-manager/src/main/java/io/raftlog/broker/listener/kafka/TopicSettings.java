@@ -90,11 +90,15 @@ final class TopicSettings implements ConfigResources {
                     ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG));
         }
         // List the broker config as a synonym only if there is exactly one. If it exists in several units (ms, minutes,
-        // hours), Kafka lists none of them.
+        // hours), Kafka lists them only while one is set.
         List<ConfigSynonym> brokerSynonyms =
                 ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS.getOrDefault(key.name, List.of());
         if (brokerSynonyms.size() == 1) {
             synonyms.add(new Synonym(brokerSynonyms.get(0).name(), defaultValue, defaultSource));
+        } else if (ofCluster != null && brokerSynonyms.size() > 1) {
+            String last = brokerSynonyms.get(brokerSynonyms.size() - 1).name();
+            synonyms.add(new Synonym(
+                    last, last.endsWith(".hours") ? BrokerSettings.hours(defaultValue) : defaultValue, defaultSource));
         }
         ConfigSource source = isSet
                 ? ConfigSource.TOPIC_CONFIG
