@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param bootstrapServers some nodes of the cluster; one reachable node is enough to discover the others
  * @param clientId a name for this client in the logs of the nodes
- * @param requestTimeout the timeout of a call, including redirects and retries
+ * @param requestTimeout the timeout of connecting and of each call, including redirects and retries
  * @param clusterId the id of the only cluster to connect to; null to accept the cluster of the first node that responds
  * @param tls the CAs to trust; null for plain connections. With credentials, null stands for {@link Tls#systemTrust}
  * @param credentials what to log in with; null for none

@@ -18,7 +18,8 @@ import io.raftlog.client.internal.RoutedClient;
  */
 public interface RaftlogClient extends AutoCloseable {
     /**
-     * Connects to a cluster through the given bootstrap servers, {@code host:port[,host:port...]}.
+     * Connects to a cluster through the given bootstrap servers, {@code host:port[,host:port...]}. Waits for slow or
+     * silent servers until the request timeout, but fails at once if all of them refuse.
      *
      * @throws RefusedException if no bootstrap server responds; the message lists the attempts. Also if TLS or
      *     the login fails

@@ -2,9 +2,15 @@ package io.raftlog.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.fake.Conditions;
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.GetMetadataResponse;
+import io.raftlog.tier.LongRunning;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -13,6 +19,9 @@ import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -43,6 +52,61 @@ class SilentNodesTest {
 
             cluster.node(1).pause();
             change(client);
+        }
+    }
+
+    @Test
+    void theFirstRequestGetsTheCallersTimeout() {
+        try (FakeCluster cluster = new FakeCluster(1)) {
+            var deadline = new CompletableFuture<Deadline>();
+            cluster.onResponse(response -> {
+                deadline.complete(Context.current().getDeadline());
+                return response;
+            });
+
+            cluster.connect(cluster.config().withRequestTimeout(Duration.ofMinutes(90)))
+                    .close();
+
+            assertThat(deadline.join().timeRemaining(TimeUnit.HOURS)).isEqualTo(1);
+        }
+    }
+
+    @Test
+    @LongRunning("waits for Netty's handshake timeout, which has no injected clock")
+    void connectingOutlastsTheTimeoutOfTls() throws Exception {
+        try (var unread = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
+            unread.setSoTimeout((int) Conditions.TIMEOUT.toMillis());
+            var config = ClientConfig.of("127.0.0.1:" + unread.getLocalPort())
+                    .withTls(Tls.systemTrust())
+                    .withRequestTimeout(Duration.ofMinutes(2));
+
+            var connecting = CompletableFuture.runAsync(
+                    () -> RaftlogClient.connect(config).close());
+
+            for (int handshake = 0; handshake < 3; handshake++) {
+                try (Socket abandoned = unread.accept()) {
+                    assertThat(abandoned.getInputStream().readAllBytes()).isNotEmpty();
+                    assertThat(connecting).isNotDone();
+                }
+            }
+        }
+    }
+
+    /** The only working node refuses the first attempt, which thus ends when the silent server has timed out. */
+    @Test
+    void connectingOutlastsTheTimeoutOfTcp() throws Exception {
+        var notReady = GetMetadataResponse.newBuilder();
+        notReady.getErrorBuilder().setCode(ErrorCode.NOT_READY.id());
+        var attempts = new AtomicInteger();
+        try (FakeCluster cluster = new FakeCluster(1);
+                SilentPort silent = new SilentPort()) {
+            cluster.onResponse(response -> attempts.incrementAndGet() == 1 ? notReady.build() : response);
+
+            cluster.connect(ClientConfig.of(
+                            List.of(silent.address(), cluster.node(1).address())))
+                    .close();
+
+            assertThat(attempts).hasValueGreaterThan(1);
         }
     }
 

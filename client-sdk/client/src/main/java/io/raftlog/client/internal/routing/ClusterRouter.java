@@ -49,8 +49,10 @@ public final class ClusterRouter implements AutoCloseable {
     private static final RandomGenerator RANDOM = new Random();
 
     private static final Duration MAX_ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
-    private static final Duration MAX_BOOTSTRAP_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration PORT_PROBE_TIMEOUT = Duration.ofSeconds(3);
+
+    /** The last attempt to connect gets this long, so that it reports each node's own error rather than a timeout. */
+    private static final Duration MIN_BOOTSTRAP_ATTEMPT = Duration.ofMillis(500);
 
     private static final int MAX_HANDSHAKE_RETRIES = 4;
 
@@ -96,19 +98,28 @@ public final class ClusterRouter implements AutoCloseable {
         }
     }
 
-    /** Fetches the first metadata. A node under attack may evict a good TLS handshake, so that is tried again. */
+    /**
+     * Fetches the first metadata. A timeout of the transport is retried until the request timeout, because a JVM with
+     * little CPU time exceeds those while it loads classes. A failed TLS handshake is retried a few times, because a node
+     * under attack may evict a good one.
+     */
     private CompletableFuture<CachedCluster> bootstrap(int handshakeRetries) {
         var retries = new AtomicInteger(handshakeRetries);
+        long deadline = deadline(requestTimeout);
         return Retry.untilDeadline(
                 ClusterGrpc.getGetMetadataMethod(),
-                deadline(requestTimeout),
-                () -> metadata.bootstrap(min(MAX_BOOTSTRAP_TIMEOUT, requestTimeout)),
+                deadline,
+                () -> metadata.bootstrap(min(requestTimeout, remaining(deadline + MIN_BOOTSTRAP_ATTEMPT.toNanos()))),
                 failure -> failure.code() == ErrorCode.UNREACHABLE
-                        && retries.getAndDecrement() > 0
-                        && bootstrapServers.stream()
-                                .anyMatch(node -> connections.to(node).handshakeFailed()),
+                        && (anyBootstrapServer(NodeConnection::timedOut)
+                                || (anyBootstrapServer(NodeConnection::handshakeFailed)
+                                        && retries.getAndDecrement() > 0)),
                 new Backoff(RANDOM)::nextNanos,
                 timer);
+    }
+
+    private boolean anyBootstrapServer(Predicate<NodeConnection> condition) {
+        return bootstrapServers.stream().map(connections::to).anyMatch(condition);
     }
 
     /**

@@ -4,6 +4,8 @@ import io.grpc.ClientCall;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.netty.channel.ConnectTimeoutException;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.raftlog.common.Throwables;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
@@ -118,6 +120,12 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
                 && status.getCode() != Status.Code.UNAUTHENTICATED
                 && Stream.of(UnknownHostException.class, ConnectException.class, NoRouteToHostException.class)
                         .noneMatch(cause -> isCausedBy(cause, status));
+    }
+
+    /** Whether the TCP connection or the TLS handshake timed out. */
+    static boolean isTransportTimeout(Status status) {
+        return isCausedBy(ConnectTimeoutException.class, status)
+                || isCausedBy(SslHandshakeTimeoutException.class, status);
     }
 
     private static Failure neverSent(NodeAddress node, Status status) {

@@ -45,6 +45,7 @@ final class NodeConnection {
     private final ManagedChannel channel;
     private final CallOptions options;
     private volatile boolean handshakeFailed;
+    private volatile boolean timedOut;
 
     @SuppressWarnings("deprecation") // Applications may bring Netty 4.1, which lacks the option's new name.
     NodeConnection(NodeAddress address, String clientId, ClusterBinding cluster, ClientSecurity security) {
@@ -102,6 +103,11 @@ final class NodeConnection {
         return handshakeFailed;
     }
 
+    /** Whether the last unary call failed by a timeout of the transport, before its own deadline. */
+    boolean timedOut() {
+        return timedOut;
+    }
+
     /** Refuses new calls; calls in flight continue. */
     void retire() {
         channel.shutdown();
@@ -148,6 +154,7 @@ final class NodeConnection {
 
         @Override
         public void onClose(Status status, @Nullable Metadata trailers) {
+            timedOut = Failure.isTransportTimeout(status);
             A message = response;
             if (status.isOk() && message != null) {
                 result.complete(message);
