@@ -89,7 +89,7 @@ class ArchitectureRules {
     private static final ImportOption NO_TEST_JARS = location -> !location.contains("-tests.jar");
 
     private static final String[] PUBLIC_CLIENT = {
-        "io.raftlog.client", "io.raftlog.client.admin", "io.raftlog.client.error"
+        "io.raftlog.client", "io.raftlog.client.admin", "io.raftlog.client.error", "io.raftlog.client.integration"
     };
 
     /** The classes of the log that are public only because the compaction package needs them. */
@@ -127,6 +127,7 @@ class ArchitectureRules {
                 .resideOutsideOfPackages(
                         "io.raftlog.broker.group.hosted..",
                         "io.raftlog.broker.listener.kafka..",
+                        "io.raftlog.client.integration..",
                         "io.raftlog.fault.hostile..",
                         "io.raftlog.tools.kafka..",
                         "io.raftlog.verify.kafka..")

@@ -4,6 +4,7 @@ import io.raftlog.client.error.DecodingException;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.record.Record;
 import java.nio.ByteBuffer;
+import java.util.AbstractList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -122,9 +123,31 @@ public final class ConsumerRecord<K, V> {
             return null;
         }
         try {
-            return serde.deserialize(copy);
+            return serde.deserialize(topic(), new LazyHeaders(), copy);
         } catch (RuntimeException e) {
             throw new DecodingException(part, topicPartition, offset(), copy.length, e);
+        }
+    }
+
+    /** Decodes the headers at their first use, because most serdes ignore them. */
+    private final class LazyHeaders extends AbstractList<Header> {
+        private @Nullable List<Header> decoded;
+
+        @Override
+        public Header get(int index) {
+            return decoded().get(index);
+        }
+
+        @Override
+        public int size() {
+            return decoded().size();
+        }
+
+        private List<Header> decoded() {
+            if (decoded == null) {
+                decoded = headers();
+            }
+            return decoded;
         }
     }
 }

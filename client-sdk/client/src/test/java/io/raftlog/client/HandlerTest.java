@@ -227,21 +227,27 @@ class HandlerTest extends BillingGroup {
     }
 
     @Test
-    void anUndecodableRecordIsNotRetried() {
+    void aRecordIsRetriedIfItsSerdeFails() {
         produce(0, "k", "1234");
         AtomicInteger attempts = new AtomicInteger();
-        try (Subscription running = client.consumer(Serdes.string(), Serdes.long64())
+        Serde<String> remote = Serdes.string()
+                .map(
+                        text -> {
+                            if (attempts.incrementAndGet() == 1) {
+                                throw new IllegalStateException("the schema registry is down");
+                            }
+                            return text;
+                        },
+                        text -> text);
+        try (Subscription running = client.consumer(Serdes.string(), remote)
                 .group("billing")
                 .topics("orders")
                 .handle(
-                        record -> {
-                            attempts.incrementAndGet();
-                            handled.add(String.valueOf(record.value()));
-                        },
-                        HandlerOptions.defaults())) {
-            assertThatThrownBy(() -> running.whenStopped().join()).hasMessageContaining("1 of 1 attempts");
+                        record -> handled.add(String.valueOf(record.value())),
+                        HandlerOptions.defaults().withRetryDelays(Duration.ofMillis(1)))) {
+            await().until(() -> !handled.isEmpty() || running.whenStopped().isDone());
         }
-        assertThat(attempts).hasValue(1);
+        assertThat(handled).containsExactly("1234");
     }
 
     @Test

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.net.URI;
+import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -34,23 +36,24 @@ class SerdesProperties {
 
     @Example
     void invalidBytesAreRejected() {
-        assertThatThrownBy(() -> Serdes.string().deserialize(new byte[] {(byte) 0xff}))
+        assertThatThrownBy(() -> Serdes.string().deserialize("topic", List.of(), new byte[] {(byte) 0xff}))
                 .hasMessageContaining("UTF-8");
-        assertThatThrownBy(() -> Serdes.long64().deserialize(new byte[7])).hasMessageContaining("7 bytes");
+        assertThatThrownBy(() -> Serdes.long64().deserialize("topic", List.of(), new byte[7]))
+                .hasMessageContaining("7 bytes");
     }
 
     @Example
     void aSerdeIsMappedToAnotherType() {
         Serde<URI> uris = Serdes.string().map(URI::create, URI::toString);
 
-        assertThat(uris.deserialize(uris.serialize(URI.create("a:b")))).isEqualTo(URI.create("a:b"));
+        same(uris, URI.create("a:b"), (topic, uri) -> new byte[] {'a', ':', 'b'});
     }
 
     private static <T> void same(Serde<T> serde, T value, Serializer<T> kafkas) {
-        byte[] bytes = serde.serialize(value);
+        byte[] bytes = Objects.requireNonNull(serde.serialize("topic", List.of(), value));
 
         assertThat(bytes).isEqualTo(kafkas.serialize("topic", value));
-        assertThat(serde.deserialize(bytes)).isEqualTo(value);
+        assertThat(serde.deserialize("topic", List.of(), bytes)).isEqualTo(value);
         kafkas.close();
     }
 }

@@ -333,7 +333,8 @@ class ExamplesTest {
 
     private static JsonNode state(String page) throws Exception {
         var request = HttpRequest.newBuilder(URI.create(page + "/state")).build();
-        return JSON.deserialize(HTTP.send(request, BodyHandlers.ofByteArray()).body());
+        return JSON.deserialize(
+                "", List.of(), HTTP.send(request, BodyHandlers.ofByteArray()).body());
     }
 
     private static Path browser() {

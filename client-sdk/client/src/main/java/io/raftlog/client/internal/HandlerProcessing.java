@@ -4,7 +4,6 @@ import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.ConsumerRecords;
 import io.raftlog.client.HandlerOptions;
 import io.raftlog.client.RecordHandler;
-import io.raftlog.client.error.DecodingException;
 import io.raftlog.client.internal.group.KeyOrderedQueue;
 import io.raftlog.client.internal.group.KeyOrderedQueue.Task;
 import io.raftlog.client.internal.routing.ClientTimer;
@@ -157,9 +156,8 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     }
 
     private void failed(Task<ConsumerRecord<K, V>> task, Exception why) {
-        // A decoding failure is not retried, because it is deterministic.
-        if (!(why instanceof DecodingException)
-                && task.attempts() <= options.retryDelays().size()) {
+        // A decoding failure is retried too, because a serde may depend on a schema registry that is down.
+        if (task.attempts() <= options.retryDelays().size()) {
             Duration delay = options.retryDelays().get(task.attempts() - 1);
             synchronized (this) {
                 work.park(task, timer.clock().nanoTime(), delay.toNanos());

@@ -13,6 +13,7 @@ import io.raftlog.protocol.ShellCommand;
 import io.raftlog.record.KeyPartitioner;
 import io.raftlog.record.RecordHeader;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
@@ -42,8 +43,9 @@ record RecordEncoder<K, V>(
     EncodedRecord encode(ProducerRecord<K, V> record, CachedTopic topic) {
         K key = record.key();
         V value = record.value();
-        byte[] keyBytes = key == null ? null : keys.serialize(key);
-        byte[] valueBytes = value == null ? null : values.serialize(value);
+        List<Header> headers = new ArrayList<>(record.headers());
+        byte[] keyBytes = key == null ? null : keys.serialize(topic.name(), headers, key);
+        byte[] valueBytes = value == null ? null : values.serialize(topic.name(), headers, value);
         Long given = record.timestamp();
         return new EncodedRecord(
                 topic,
@@ -51,7 +53,7 @@ record RecordEncoder<K, V>(
                 given != null ? given : System.currentTimeMillis(),
                 keyBytes == null ? null : ByteBuffer.wrap(keyBytes),
                 valueBytes == null ? null : ByteBuffer.wrap(valueBytes),
-                headers(record));
+                headers(headers));
     }
 
     private int partition(ProducerRecord<K, V> record, byte @Nullable [] key, CachedTopic topic) {
@@ -74,11 +76,11 @@ record RecordEncoder<K, V>(
         return chosen;
     }
 
-    private static List<RecordHeader> headers(ProducerRecord<?, ?> record) {
-        if (record.headers().isEmpty()) {
+    private static List<RecordHeader> headers(List<Header> headers) {
+        if (headers.isEmpty()) {
             return List.of();
         }
-        return record.headers().stream().map(RecordEncoder::header).toList();
+        return headers.stream().map(RecordEncoder::header).toList();
     }
 
     private static RecordHeader header(Header header) {
