@@ -47,6 +47,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
     <micrometer.version>1.17.3</micrometer.version>
+    <opentelemetry.version>1.68.0</opentelemetry.version>
     <jackson.version>2.22.4</jackson.version>
     <picocli.version>4.7.7</picocli.version>
     <jte.version>3.2.5</jte.version>

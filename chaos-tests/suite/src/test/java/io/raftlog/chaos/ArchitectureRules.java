@@ -316,6 +316,20 @@ class ArchitectureRules {
     }
 
     @Test
+    void onlyTheIntegrationsOfTheClientNeedOptionalLibraries() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.raftlog.client..")
+                .and()
+                .resideOutsideOfPackage("io.raftlog.client.integration")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "io.raftlog.client.integration", "io.micrometer..", "io.opentelemetry..", "org.apache.kafka..")
+                .check(PRODUCTION);
+    }
+
+    @Test
     void thePublicClientExposesNoTransportType() {
         codeUnits()
                 .that()

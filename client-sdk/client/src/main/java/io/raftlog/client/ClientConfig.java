@@ -3,6 +3,7 @@ package io.raftlog.client;
 import io.raftlog.common.Durations;
 import io.raftlog.model.NodeAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId the id of the only cluster to connect to; null to accept the cluster of the first node that responds
  * @param tls the CAs to trust; null for plain connections. With credentials, null stands for {@link Tls#systemTrust}
  * @param credentials what to log in with; null for none
+ * @param observers see {@link #withObserver}
  */
 public record ClientConfig(
         List<NodeAddress> bootstrapServers,
@@ -25,7 +27,8 @@ public record ClientConfig(
         Duration requestTimeout,
         @Nullable String clusterId,
         @Nullable Tls tls,
-        @Nullable Credentials credentials) {
+        @Nullable Credentials credentials,
+        List<ClientObserver> observers) {
     public static final String DEFAULT_CLIENT_ID = "raftlog-java";
     public static final Duration DEFAULT_REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
@@ -40,6 +43,7 @@ public record ClientConfig(
         }
         Durations.requirePositive("requestTimeout", requestTimeout);
         tls = tls == null && credentials != null ? Tls.systemTrust() : tls;
+        observers = List.copyOf(observers);
     }
 
     /** The default configuration for {@code host:port[,host:port...]}. */
@@ -52,32 +56,40 @@ public record ClientConfig(
     }
 
     public static ClientConfig of(List<NodeAddress> bootstrapServers) {
-        return new ClientConfig(bootstrapServers, DEFAULT_CLIENT_ID, DEFAULT_REQUEST_TIMEOUT, null, null, null);
+        return new ClientConfig(
+                bootstrapServers, DEFAULT_CLIENT_ID, DEFAULT_REQUEST_TIMEOUT, null, null, null, List.of());
     }
 
     public ClientConfig withBootstrapServers(List<NodeAddress> servers) {
-        return new ClientConfig(servers, clientId, requestTimeout, clusterId, tls, credentials);
+        return new ClientConfig(servers, clientId, requestTimeout, clusterId, tls, credentials, observers);
     }
 
     public ClientConfig withClientId(String id) {
-        return new ClientConfig(bootstrapServers, id, requestTimeout, clusterId, tls, credentials);
+        return new ClientConfig(bootstrapServers, id, requestTimeout, clusterId, tls, credentials, observers);
     }
 
     public ClientConfig withRequestTimeout(Duration timeout) {
-        return new ClientConfig(bootstrapServers, clientId, timeout, clusterId, tls, credentials);
+        return new ClientConfig(bootstrapServers, clientId, timeout, clusterId, tls, credentials, observers);
     }
 
     public ClientConfig withClusterId(String id) {
-        return new ClientConfig(bootstrapServers, clientId, requestTimeout, id, tls, credentials);
+        return new ClientConfig(bootstrapServers, clientId, requestTimeout, id, tls, credentials, observers);
     }
 
     /** Encrypts all connections, and verifies each node against these CAs. */
     public ClientConfig withTls(Tls trust) {
-        return new ClientConfig(bootstrapServers, clientId, requestTimeout, clusterId, trust, credentials);
+        return new ClientConfig(bootstrapServers, clientId, requestTimeout, clusterId, trust, credentials, observers);
     }
 
     /** Logs in on all connections. This switches TLS on; {@link #withTls} says whom to trust. */
     public ClientConfig withCredentials(Credentials login) {
-        return new ClientConfig(bootstrapServers, clientId, requestTimeout, clusterId, tls, login);
+        return new ClientConfig(bootstrapServers, clientId, requestTimeout, clusterId, tls, login, observers);
+    }
+
+    /** Adds an observer of all producers and consumers. Observers begin in this order, and complete in reverse. */
+    public ClientConfig withObserver(ClientObserver observer) {
+        List<ClientObserver> more = new ArrayList<>(observers);
+        more.add(observer);
+        return new ClientConfig(bootstrapServers, clientId, requestTimeout, clusterId, tls, credentials, more);
     }
 }

@@ -23,7 +23,7 @@ class PartitionReaderTest {
         var reported = new ArrayList<Long>();
         var reader = new PartitionReader(PARTITION, reported::add);
         reader.seek(0, 1);
-        reader.accept(new FetchEvent.Batches(PARTITION, 1, List.of(batch(0), batch(1))));
+        reader.accept(new FetchEvent.Batches(PARTITION, 1, List.of(batch(0), batch(1)), 6));
         assertThatIllegalStateException()
                 .isThrownBy(() -> reader.read(10, (record, epoch) -> {
                     if (record.offset() == 1) {
@@ -32,7 +32,7 @@ class PartitionReaderTest {
                 }));
 
         reader.seek(5, 2);
-        reader.accept(new FetchEvent.Batches(PARTITION, 2, List.of(batch(5))));
+        reader.accept(new FetchEvent.Batches(PARTITION, 2, List.of(batch(5)), 6));
         reader.read(10, (record, epoch) -> {});
 
         assertThat(reported).containsExactly((long) batch(5).sizeInBytes());

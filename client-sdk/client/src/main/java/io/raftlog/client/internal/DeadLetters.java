@@ -30,7 +30,7 @@ final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCl
     private final @Nullable String topic;
     private final @Nullable Producer<byte[], byte[]> producer;
 
-    DeadLetters(ClusterRouter router, String groupId, Optional<String> topic) {
+    DeadLetters(ClusterRouter router, Observers observers, String groupId, Optional<String> topic) {
         this.groupId = groupId;
         if (topic.isPresent()) {
             // Fail fast if the topic does not exist, rather than when the first record fails.
@@ -39,7 +39,7 @@ final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCl
             // The producer must stay open until the handler has finished all records. It is therefore not registered
             // with the client, which could close it earlier.
             this.producer = new TypedProducerBuilder<>(
-                            router, Serdes.bytes(), Serdes.bytes(), ConcurrentHashMap.newKeySet())
+                            router, observers, Serdes.bytes(), Serdes.bytes(), ConcurrentHashMap.newKeySet())
                     .build();
         } else {
             this.topic = null;

@@ -33,9 +33,10 @@ import java.util.function.Supplier;
  */
 final class PartitionReaders<K, V> {
     /** The consumer settings that this class uses. */
-    record Options(OnTruncated onTruncated, int maxPollRecords) {}
+    record Options(String groupId, OnTruncated onTruncated, int maxPollRecords) {}
 
     private final Fetcher fetcher;
+    private final Observers observers;
     private final Options options;
     private final Serde<K> keys;
     private final Serde<V> values;
@@ -45,8 +46,15 @@ final class PartitionReaders<K, V> {
 
     private long generations;
 
-    PartitionReaders(ClusterRouter router, FetchSettings settings, Options options, Serde<K> keys, Serde<V> values) {
+    PartitionReaders(
+            ClusterRouter router,
+            Observers observers,
+            FetchSettings settings,
+            Options options,
+            Serde<K> keys,
+            Serde<V> values) {
         this.fetcher = new Fetcher(router, settings);
+        this.observers = observers;
         this.options = options;
         this.keys = keys;
         this.values = values;
@@ -227,6 +235,7 @@ final class PartitionReaders<K, V> {
                         each.reader.read(remaining, (record, epoch) -> records.add(decode(each.name, record, epoch)));
                 if (!records.isEmpty()) {
                     read.put(each.name, Collections.unmodifiableList(records));
+                    observers.received(options.groupId(), each.name, records.size(), each.reader.lag());
                 }
             }
         }

@@ -34,13 +34,16 @@ public final class RoutedClient implements RaftlogClient {
     private static final long IDLE_CALLBACK_THREAD_SECONDS = 10;
 
     private final ClusterRouter router;
+    private final Observers observers;
     private final CoordinatorClient coordinator;
     private final ExecutorService callbacks;
     private final Admin admin;
     private final Set<AutoCloseable> open = ConcurrentHashMap.newKeySet();
 
-    private RoutedClient(ClusterRouter router, Function<ClusterRouter, CoordinatorClient> coordinator) {
+    private RoutedClient(
+            ClusterRouter router, Observers observers, Function<ClusterRouter, CoordinatorClient> coordinator) {
         this.router = router;
+        this.observers = observers;
         this.coordinator = coordinator.apply(router);
         // The pool is unbounded, because a callback may wait for a future that needs another pool thread to complete. A
         // bounded pool could deadlock.
@@ -64,7 +67,8 @@ public final class RoutedClient implements RaftlogClient {
     public static RoutedClient connect(
             ClientConfig config, ClientClock clock, Function<ClusterRouter, CoordinatorClient> coordinator) {
         try {
-            return new RoutedClient(ClusterRouter.connect(config, clock), coordinator);
+            return new RoutedClient(
+                    ClusterRouter.connect(config, clock), new Observers(config.observers()), coordinator);
         } catch (CallFailedException e) {
             throw new RefusedException(e.failure().refusal(), e);
         }
@@ -98,12 +102,12 @@ public final class RoutedClient implements RaftlogClient {
 
     @Override
     public <K, V> ProducerBuilder<K, V> producer(Serde<K> keys, Serde<V> values) {
-        return new TypedProducerBuilder<>(router, keys, values, open);
+        return new TypedProducerBuilder<>(router, observers, keys, values, open);
     }
 
     @Override
     public <K, V> ConsumerBuilder<K, V> consumer(Serde<K> keys, Serde<V> values) {
-        return new TypedConsumerBuilder<>(router, keys, values, open, coordinator, callbacks);
+        return new TypedConsumerBuilder<>(router, observers, keys, values, open, coordinator, callbacks);
     }
 
     @Override

@@ -30,6 +30,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     private static final Duration MAX_FETCH_WAIT = Duration.ofMinutes(1);
 
     private final ClusterRouter router;
+    private final Observers observers;
     private final Serde<K> keys;
     private final Serde<V> values;
     private final Set<AutoCloseable> open;
@@ -58,12 +59,14 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
      */
     TypedConsumerBuilder(
             ClusterRouter router,
+            Observers observers,
             Serde<K> keys,
             Serde<V> values,
             Set<AutoCloseable> open,
             CoordinatorClient coordinator,
             Executor executor) {
         this.router = router;
+        this.observers = observers;
         this.keys = Objects.requireNonNull(keys, "key serde");
         this.values = Objects.requireNonNull(values, "value serde");
         this.open = open;
@@ -189,9 +192,10 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     @Override
     public Subscription handle(RecordHandler<K, V> handler, HandlerOptions handling) {
         requireGroupWithTopics();
-        DeadLetters<K, V> deadLetters = new DeadLetters<>(router, groupId, handling.deadLetterTopic());
+        DeadLetters<K, V> deadLetters = new DeadLetters<>(router, observers, groupId, handling.deadLetterTopic());
         try {
-            var work = new HandlerProcessing<K, V>(groupId, handler, deadLetters, handling, router.timer());
+            var work = new HandlerProcessing<K, V>(
+                    groupId, observers.around(groupId, handler), deadLetters, handling, router.timer());
             return subscription(work, groupOptions(), deadLetters).begin();
         } catch (RuntimeException e) {
             deadLetters.close();
@@ -207,15 +211,21 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
             UncommittedOutput<K, V> output = new UncommittedOutput<>(
                     processor,
                     router,
+                    observers,
                     new RecordEncoder<>(keys, values, RecordEncoder.BY_KEY, sender::stickyPartition),
                     groupId,
                     options.handling().deadLetterTopic());
-            var work = new HandlerProcessing<K, V>(groupId, output, output, options.handling(), router.timer());
+            var work = new HandlerProcessing<K, V>(
+                    groupId, observers.around(groupId, output), output, options.handling(), router.timer());
 
             Function<GroupCommits, OffsetCommits> transactional = commits -> new TransactionalCommits(
                     commits, output, sender, router.metadata(), work.stopRequested()::completeExceptionally, executor);
+            AutoCloseable resources = () -> {
+                sender.close();
+                output.discardAll();
+            };
             return subscription(
-                            work, new GroupOptions(start, options.commitInterval(), listener, transactional), sender)
+                            work, new GroupOptions(start, options.commitInterval(), listener, transactional), resources)
                     .begin();
         } catch (RuntimeException e) {
             sender.close();
@@ -261,8 +271,9 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     private PartitionReaders<K, V> reads() {
         return new PartitionReaders<>(
                 router,
+                observers,
                 new FetchSettings(maxWait, minBytes, partitionBytes, totalBytes, rack),
-                new PartitionReaders.Options(onTruncated, maxPollRecords),
+                new PartitionReaders.Options(groupId, onTruncated, maxPollRecords),
                 keys,
                 values);
     }

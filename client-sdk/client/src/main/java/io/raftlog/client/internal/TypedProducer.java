@@ -26,6 +26,7 @@ import java.util.concurrent.TimeoutException;
 /** Looks up topics, and passes encoded records to the {@link RecordSender}. */
 final class TypedProducer<K, V> implements Producer<K, V> {
     private final ClusterRouter router;
+    private final Observers observers;
     private final RecordSender sender;
     private final RecordEncoder<K, V> encoder;
     private final Duration maxBlock;
@@ -34,11 +35,13 @@ final class TypedProducer<K, V> implements Producer<K, V> {
 
     TypedProducer(
             ClusterRouter router,
+            Observers observers,
             RecordSender sender,
             RecordEncoder<K, V> encoder,
             Duration maxBlock,
             Runnable whenClosed) {
         this.router = router;
+        this.observers = observers;
         this.sender = sender;
         this.encoder = encoder;
         this.maxBlock = maxBlock;
@@ -47,6 +50,10 @@ final class TypedProducer<K, V> implements Producer<K, V> {
 
     @Override
     public CompletableFuture<RecordMetadata> send(ProducerRecord<K, V> record) {
+        return observers.send(record, this::lookUpAndSend);
+    }
+
+    private CompletableFuture<RecordMetadata> lookUpAndSend(ProducerRecord<K, V> record) {
         long deadline = System.nanoTime() + maxBlock.toNanos();
         try {
             CachedTopic topic = topic(record.topic(), deadline);
@@ -60,7 +67,8 @@ final class TypedProducer<K, V> implements Producer<K, V> {
     public Optional<CompletableFuture<RecordMetadata>> trySend(ProducerRecord<K, V> record) {
         Optional<CachedTopic> topic = router.metadata().known(record.topic());
         if (topic.isPresent()) {
-            CompletableFuture<RecordMetadata> future = sendOrFail(record, topic.get(), 0);
+            CompletableFuture<RecordMetadata> future =
+                    observers.send(record, observed -> sendOrFail(observed, topic.get(), 0));
             return isBufferFull(future) ? Optional.empty() : Optional.of(future);
         }
         // The topic lookup runs in the background. A later call of trySend finds the topic cached, or reports the
@@ -71,11 +79,17 @@ final class TypedProducer<K, V> implements Producer<K, V> {
             return Optional.empty();
         }
         lookups.remove(record.topic(), lookup);
-        return Optional.of(lookup.handle((found, thrown) -> thrown == null
+        return Optional.of(observers.send(record, observed -> sendAfter(lookup, observed)));
+    }
+
+    private CompletableFuture<RecordMetadata> sendAfter(
+            CompletableFuture<CachedTopic> finishedLookup, ProducerRecord<K, V> record) {
+        return finishedLookup
+                .handle((found, thrown) -> thrown == null
                         ? sendOrFail(record, found, 0)
                         : CompletableFuture.<RecordMetadata>failedFuture(
                                 Failures.exception(CallFailedException.failureOf(thrown), thrown)))
-                .join());
+                .join();
     }
 
     private CompletableFuture<RecordMetadata> sendOrFail(

@@ -22,6 +22,7 @@ import java.util.Set;
 /** Validates each setting when it is set, and their combination when the producer is built. */
 final class TypedProducerBuilder<K, V> implements ProducerBuilder<K, V> {
     private final ClusterRouter router;
+    private final Observers observers;
     private final Serde<K> keys;
     private final Serde<V> values;
     private final Set<AutoCloseable> open;
@@ -34,8 +35,10 @@ final class TypedProducerBuilder<K, V> implements ProducerBuilder<K, V> {
     private Duration maxBlock = Duration.ofMinutes(1);
     private Partitioner partitioner = RecordEncoder.BY_KEY;
 
-    TypedProducerBuilder(ClusterRouter router, Serde<K> keys, Serde<V> values, Set<AutoCloseable> open) {
+    TypedProducerBuilder(
+            ClusterRouter router, Observers observers, Serde<K> keys, Serde<V> values, Set<AutoCloseable> open) {
         this.router = router;
+        this.observers = observers;
         this.keys = Objects.requireNonNull(keys, "key serde");
         this.values = Objects.requireNonNull(values, "value serde");
         this.open = open;
@@ -121,6 +124,7 @@ final class TypedProducerBuilder<K, V> implements ProducerBuilder<K, V> {
         open.add(sender);
         return new TypedProducer<>(
                 router,
+                observers,
                 sender,
                 new RecordEncoder<>(keys, values, partitioner, sender::stickyPartition),
                 maxBlock,

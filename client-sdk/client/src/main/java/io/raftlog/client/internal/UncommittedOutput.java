@@ -15,12 +15,14 @@ import io.raftlog.client.internal.routing.Failures;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Calls a {@link RecordProcessor}, and keeps its output for each record until that output is committed. If the
@@ -31,21 +33,24 @@ import java.util.TreeMap;
 final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProcessing.Results<K, V> {
     private final RecordProcessor<K, V> processor;
     private final ClusterRouter router;
+    private final Observers observers;
     private final RecordEncoder<K, V> encoder;
     private final String groupId;
     private final Optional<String> deadLetterTopic;
 
-    /** The uncommitted output, by input partition and input offset. A record without output maps to an empty list. */
-    private final Map<TopicPartition, SortedMap<Long, List<EncodedRecord>>> written = new HashMap<>();
+    /** The uncommitted output, by input partition and input offset. A record without output has an entry too. */
+    private final Map<TopicPartition, SortedMap<Long, Collector>> written = new HashMap<>();
 
     UncommittedOutput(
             RecordProcessor<K, V> processor,
             ClusterRouter router,
+            Observers observers,
             RecordEncoder<K, V> encoder,
             String groupId,
             Optional<String> deadLetterTopic) {
         this.processor = processor;
         this.router = router;
+        this.observers = observers;
         this.encoder = encoder;
         this.groupId = groupId;
         this.deadLetterTopic = deadLetterTopic;
@@ -56,7 +61,12 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
     @Override
     public void handle(ConsumerRecord<K, V> record) throws Exception {
         Collector collector = new Collector();
-        processor.process(record, new TypedOutput<>(collector, encoder));
+        try {
+            processor.process(record, new TypedOutput<>(collector, encoder));
+        } catch (Throwable e) {
+            collector.end().discard();
+            throw e;
+        }
         keep(record, collector.end());
     }
 
@@ -71,42 +81,58 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
         keep(record, collector.end());
     }
 
-    private synchronized void keep(ConsumerRecord<K, V> record, List<EncodedRecord> output) {
-        written.computeIfAbsent(record.topicPartition(), first -> new TreeMap<>())
+    private synchronized void keep(ConsumerRecord<K, V> record, Collector output) {
+        Collector replaced = written.computeIfAbsent(record.topicPartition(), first -> new TreeMap<>())
                 .put(record.offset(), output);
+        if (replaced != null) {
+            replaced.discard();
+        }
     }
 
     /** Returns the output of all input records below the given offsets, in offset order within each partition. */
     synchronized List<EncodedRecord> before(Map<OwnedPartition, Long> offsets) {
         List<EncodedRecord> output = new ArrayList<>();
         offsets.forEach(
-                (partition, offset) -> before(partition, offset).values().forEach(output::addAll));
+                (partition, offset) -> before(partition, offset).values().forEach(each -> output.addAll(each.records)));
         return output;
     }
 
     /** Discards the output of all input records below the given offsets, after they have been committed. */
     synchronized void committed(Map<OwnedPartition, Long> offsets) {
-        offsets.forEach((partition, offset) -> before(partition, offset).clear());
+        offsets.forEach((partition, offset) -> {
+            Collection<Collector> done = before(partition, offset).values();
+            done.forEach(each -> each.committed.complete(null));
+            done.clear();
+        });
     }
 
-    private SortedMap<Long, List<EncodedRecord>> before(OwnedPartition partition, long offset) {
+    private SortedMap<Long, Collector> before(OwnedPartition partition, long offset) {
         return written.getOrDefault(partition.name(), new TreeMap<>()).headMap(offset);
     }
 
     @Override
     public synchronized int held(TopicPartition partition) {
-        SortedMap<Long, List<EncodedRecord>> records = written.get(partition);
+        SortedMap<Long, Collector> records = written.get(partition);
         return records == null ? 0 : records.size();
     }
 
     @Override
     public synchronized void ended(TopicPartition partition) {
-        written.remove(partition);
+        SortedMap<Long, Collector> discarded = written.remove(partition);
+        if (discarded != null) {
+            discarded.values().forEach(Collector::discard);
+        }
+    }
+
+    /** Discards what is still uncommitted when the subscription has stopped. */
+    synchronized void discardAll() {
+        List.copyOf(written.keySet()).forEach(this::ended);
     }
 
     /** Collects the output of one input record. */
     private final class Collector {
         private final List<EncodedRecord> records = new ArrayList<>();
+        private final CompletableFuture<Void> committed = new CompletableFuture<>();
         private boolean ended;
 
         <A, B> void add(ProducerRecord<A, B> record, RecordEncoder<A, B> as) {
@@ -124,9 +150,13 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
             }
         }
 
-        synchronized List<EncodedRecord> end() {
+        synchronized Collector end() {
             ended = true;
-            return records;
+            return this;
+        }
+
+        void discard() {
+            committed.cancel(false);
         }
     }
 
@@ -141,7 +171,10 @@ final class UncommittedOutput<K, V> implements RecordHandler<K, V>, HandlerProce
 
         @Override
         public void send(ProducerRecord<A, B> record) {
-            collector.add(record, as);
+            observers.send(record, observed -> {
+                collector.add(observed, as);
+                return collector.committed;
+            });
         }
 
         @Override

@@ -158,6 +158,7 @@ final class ProcessSimulation implements AutoCloseable {
                 (record, out) -> out.send(
                         ProducerRecord.<Long, Long>of("output", record.offset()).withPartition(record.partition())),
                 router,
+                new Observers(List.of()),
                 new RecordEncoder<>(Serdes.long64(), Serdes.long64(), RecordEncoder.BY_KEY, topic -> 0),
                 profile.groupId(),
                 Optional.empty());

@@ -15,7 +15,8 @@ public sealed interface FetchEvent {
      * Validated batches, in offset order. The first batch contains the fetch offset, or starts after that offset if
      * compaction has left a gap.
      */
-    record Batches(TopicPartition partition, long generation, List<RecordBatch> batches) implements FetchEvent {
+    record Batches(TopicPartition partition, long generation, List<RecordBatch> batches, long highWatermark)
+            implements FetchEvent {
         public Batches {
             batches = List.copyOf(batches);
         }

@@ -366,7 +366,8 @@ public final class Fetcher implements AutoCloseable {
                 partition.bufferedBytes += bytes;
                 bufferedBytes += bytes;
                 partition.nextOffset = checked.nextOffset();
-                events.add(new FetchEvent.Batches(partition.name, partition.generation, checked.batches()));
+                events.add(new FetchEvent.Batches(
+                        partition.name, partition.generation, checked.batches(), part.getHighWatermark()));
             }
             if (checked.violation().isEmpty()) {
                 partition.onValidResponse();

@@ -33,6 +33,7 @@ public final class PartitionReader {
     private long returned;
 
     private long generation = -1;
+    private long highWatermark;
     private long finishedBytes;
     private @Nullable RecordBatch current;
     private @Nullable Iterator<Record> records;
@@ -52,6 +53,11 @@ public final class PartitionReader {
     /** The offset of the next record to return. */
     public long position() {
         return position;
+    }
+
+    /** The offsets between the position and the high watermark of the last fetch. */
+    public long lag() {
+        return Math.max(0, highWatermark - position);
     }
 
     /**
@@ -77,6 +83,7 @@ public final class PartitionReader {
     public void accept(FetchEvent.Batches batches) {
         if (batches.generation() == generation) {
             buffered.addAll(batches.batches());
+            highWatermark = batches.highWatermark();
         }
     }
 

@@ -124,7 +124,8 @@ final class Sessions implements AutoCloseable {
                 REQUEST_TIMEOUT,
                 base.clusterId(),
                 login == null ? null : base.tls(),
-                login));
+                login,
+                base.observers()));
         Session session = new Session(login == null ? "" : login.user(), client, new ClusterWatch(client, clock));
         List<Session> surplus = new ArrayList<>();
         Optional<Session> kept = add(key, session, surplus);
