@@ -142,7 +142,7 @@
       </dependency>
       <dependency>
         <groupId>io.raftlog</groupId>
-        <artifactId>raftlog-client</artifactId>
+        <artifactId>raftlog-client-unshaded</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -203,6 +203,13 @@
         <groupId>io.raftlog</groupId>
         <artifactId>raftlog-junit</artifactId>
         <version>${project.version}</version>
+        <exclusions>
+          <!-- Our modules have the same classes from raftlog-client-unshaded. -->
+          <exclusion>
+            <groupId>io.raftlog</groupId>
+            <artifactId>raftlog-client</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
 
       <dependency>

@@ -14,6 +14,7 @@
   <modules>
     <module>protocol</module>
     <module>client</module>
+    <module>shaded</module>
     <module>bom</module>
     <!-- The following modules depend on tools, so Maven builds them late. -->
     <module>node</module>

@@ -35,7 +35,7 @@
     <!-- Tests use the client's producers to write to simulated replicas. -->
     <dependency>
       <groupId>io.raftlog</groupId>
-      <artifactId>raftlog-client</artifactId>
+      <artifactId>raftlog-client-unshaded</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

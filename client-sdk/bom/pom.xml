@@ -20,7 +20,7 @@
       </dependency>
       <dependency>
         <groupId>io.raftlog</groupId>
-        <artifactId>raftlog-protocol</artifactId>
+        <artifactId>raftlog-client-unshaded</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

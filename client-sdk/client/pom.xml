@@ -7,8 +7,8 @@
     <artifactId>raftlog-client-sdk</artifactId>
     <version>0.1.0-SNAPSHOT</version>
   </parent>
-  <artifactId>raftlog-client</artifactId>
-  <name>raftlog client</name>
+  <artifactId>raftlog-client-unshaded</artifactId>
+  <name>raftlog client, unshaded</name>
   <description>Producer, Consumer and Admin; routing, batching and retries.</description>
 
   <dependencies>

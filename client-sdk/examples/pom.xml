@@ -14,7 +14,7 @@
   <dependencies>
     <dependency>
       <groupId>io.raftlog</groupId>
-      <artifactId>raftlog-client</artifactId>
+      <artifactId>raftlog-client-unshaded</artifactId>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>

@@ -13,8 +13,15 @@
 
   <dependencies>
     <dependency>
+      <!-- This module is built and tested beside the nodes, so these classes must come first. -->
+      <groupId>io.raftlog</groupId>
+      <artifactId>raftlog-client-unshaded</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-client</artifactId>
+      <version>${project.version}</version>
     </dependency>
     <dependency>
       <!-- Contains the server and its libraries, packed into one jar. -->

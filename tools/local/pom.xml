@@ -15,7 +15,7 @@
   <dependencies>
     <dependency>
       <groupId>io.raftlog</groupId>
-      <artifactId>raftlog-client</artifactId>
+      <artifactId>raftlog-client-unshaded</artifactId>
     </dependency>
     <dependency>
       <groupId>io.raftlog</groupId>

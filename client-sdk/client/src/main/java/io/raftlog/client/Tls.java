@@ -8,8 +8,8 @@ import java.util.List;
  * The certificate authorities (CAs) that a client trusts. The client sends nothing to a node whose certificate does not
  * come from one of them, or does not have the host name that was dialed. Neither check can be switched off.
  *
- * <p>The client uses BoringSSL if {@code io.netty:netty-tcnative-boringssl-static} is on the class path, and the JDK's
- * TLS otherwise.
+ * <p>The client uses the JDK's TLS. {@code raftlog-client-unshaded} uses BoringSSL instead if {@code
+ * io.netty:netty-tcnative-boringssl-static} is on the class path.
  *
  * <p>Immutable.
  */
