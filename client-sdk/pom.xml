@@ -30,5 +30,11 @@
         <module>examples/starter</module>
       </modules>
     </profile>
+    <profile>
+      <id>long</id>
+      <modules>
+        <module>outside</module>
+      </modules>
+    </profile>
   </profiles>
 </project>

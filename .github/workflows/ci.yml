@@ -27,7 +27,7 @@ jobs:
       - run: sudo apt-get update && sudo apt-get install -y strace
       - run: sudo env "PATH=$PATH" "HOME=$HOME" "JAVA_HOME=$JAVA_HOME" .ci/run
 
-  spring-boot:
+  outside:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -38,4 +38,4 @@ jobs:
           java-version: 17
           cache: maven
       - run: mvn -B -ntp -DskipTests install
-      - run: .ci/outside/run 3.5.16 4.2.0
+      - run: mvn -B -ntp -f client-sdk/outside verify

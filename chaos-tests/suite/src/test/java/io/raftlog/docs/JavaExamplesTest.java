@@ -66,7 +66,7 @@ class JavaExamplesTest {
         }
     }
 
-    /** OrdersTest is run by its own module, and KitchenTest by {@code .ci/outside/run}. */
+    /** OrdersTest is run by its own module, and KitchenTest by {@code client-sdk/outside}. */
     @Test
     void everyExampleMatchesItsSource() throws IOException {
         String first = SOURCES + "FirstExample.java";
@@ -80,7 +80,7 @@ class JavaExamplesTest {
                 .isEqualTo(tutorial);
         assertThat(ReadmeBlocks.in("docs/tutorial/tour.md", "java")).isEmpty();
         assertThat(ReadmeBlocks.in("docs/how-to/installing.md", "java"))
-                .isEqualTo(regions(".ci/outside/src/test/java/example/KitchenTest.java"));
+                .isEqualTo(regions("client-sdk/outside/src/test/java/example/spring/KitchenTest.java"));
     }
 
     @Test

@@ -1,4 +1,4 @@
-package example;
+package example.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package example;
+package example.spring;
 
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
