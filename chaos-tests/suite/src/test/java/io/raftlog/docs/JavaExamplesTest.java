@@ -66,13 +66,14 @@ class JavaExamplesTest {
         }
     }
 
-    /** OrdersTest is run by its own module, and KitchenTest by {@code client-sdk/outside}. */
+    /** The examples from other modules are run by those modules. */
     @Test
     void everyExampleMatchesItsSource() throws IOException {
         String first = SOURCES + "FirstExample.java";
         List<String> tutorial = new ArrayList<>(regions(SOURCES + "KafkaClientExample.java"));
         tutorial.add(imports(first) + "\n\n" + regions(first).get(0));
         List<String> guide = new ArrayList<>(regions(SOURCES + "SdkExamples.java"));
+        guide.addAll(regions("client-sdk/client/src/test/java/io/raftlog/client/GuideExamplesTest.java"));
         guide.addAll(regions("client-sdk/junit/src/test/java/io/raftlog/junit/OrdersTest.java"));
 
         assertThat(ReadmeBlocks.in("docs/how-to/sdk.md", "java")).isEqualTo(guide);
