@@ -43,7 +43,8 @@
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
-      <version>${micrometer.version}</version>
+      <!-- The oldest supported version. Code compiled against a newer one calls overloads that this one lacks. -->
+      <version>1.12.13</version>
       <optional>true</optional>
     </dependency>
     <dependency>
