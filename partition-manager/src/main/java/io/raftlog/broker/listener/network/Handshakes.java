@@ -60,7 +60,8 @@ final class Handshakes implements AutoCloseable {
                 BoundedAcceptor.abort(connection);
                 return;
             }
-            // A handshake that waits for this node is evicted only after those that wait for their clients.
+            // The handshake counts as busy from now on, also while it waits for its client, so the oldest is evicted
+            // first. Otherwise the newcomers of a reconnecting fleet would evict each one just after its answer.
             slot.markActive(true);
             tasks.add(task);
             turns.supply(slot.address(), this::runNext);
@@ -72,7 +73,7 @@ final class Handshakes implements AutoCloseable {
                 return false;
             }
             task.run();
-            slot.markActive(!tasks.isEmpty());
+            slot.markActive(true);
             // BoringSSL signs on the event loop, right after this task. Waiting for that keeps a flood of signatures
             // from queueing up in front of the established connections.
             return connection.eventLoop().submit(() -> {}).awaitUninterruptibly(MAX_EVENT_LOOP_WAIT.toMillis());
