@@ -57,6 +57,18 @@ final class FairQueue<K, E> {
         return next;
     }
 
+    /** Like {@link #poll()}, but a key that has an element goes out of turn. */
+    @Nullable
+    E poll(K preferred) {
+        Deque<E> queue = queues.get(preferred);
+        if (queue == null) {
+            return poll();
+        }
+        E next = queue.getFirst();
+        remove(preferred, next);
+        return next;
+    }
+
     /** Returns whether the element was in the queue. */
     boolean remove(K key, E element) {
         Deque<E> queue = queues.get(key);

@@ -89,7 +89,8 @@ final class LoginThrottle {
         Waiting evicted = null;
         synchronized (this) {
             source = sources.computeIfAbsent(key, first -> new Source(nanoTime.getAsLong()));
-            login = new Waiting(() -> run(key, source, check, result), () -> result.completeExceptionally(busy()));
+            login = new Waiting(
+                    () -> run(key, source, user, check, result), () -> result.completeExceptionally(busy()));
             permitted = source.permitsInUse < PERMITS;
             if (permitted) {
                 source.permitsInUse++;
@@ -114,20 +115,38 @@ final class LoginThrottle {
         return result;
     }
 
+    /**
+     * Runs the check of a signed token, and delays its failure. Nobody can guess a signature, so it needs no permit.
+     * Otherwise a fleet with expired tokens would lock out all other tokens of its address.
+     */
+    <T> CompletableFuture<T> checkSigned(Supplier<CompletableFuture<T>> check) {
+        return CompletableFuture.completedFuture(check)
+                .thenCompose(Supplier::get)
+                .exceptionallyCompose(failure -> {
+                    var delayed = new CompletableFuture<T>();
+                    timer.after(FAILURE_INTERVAL, () -> delayed.completeExceptionally(Futures.cause(failure)));
+                    return delayed;
+                });
+    }
+
     private synchronized boolean stopWaiting(Source source, String user, Waiting login) {
         return source.waiting.remove(user, login);
     }
 
     private <T> void run(
-            ByteBuffer key, Source source, Supplier<CompletableFuture<T>> check, CompletableFuture<T> result) {
+            ByteBuffer key,
+            Source source,
+            String user,
+            Supplier<CompletableFuture<T>> check,
+            CompletableFuture<T> result) {
         CompletableFuture.completedFuture(check).thenCompose(Supplier::get).whenComplete((value, failure) -> {
             if (failure == null) {
-                release(key, source);
+                release(key, source, user);
                 result.complete(value);
                 return;
             }
             Runnable answer = () -> {
-                release(key, source);
+                release(key, source, null);
                 result.completeExceptionally(Futures.cause(failure));
             };
             if (Futures.cause(failure) instanceof RejectedLogin) {
@@ -145,10 +164,14 @@ final class LoginThrottle {
         return Duration.ofNanos(delay);
     }
 
-    private void release(ByteBuffer key, Source source) {
+    /** @param succeeded the user that has logged in with the permit; null if its check has failed */
+    private void release(ByteBuffer key, Source source, @Nullable String succeeded) {
         Waiting next;
         synchronized (this) {
-            next = source.waiting.poll();
+            // While failures hold permits, a user that succeeds keeps this one. If it took turns with a failing user,
+            // its whole fleet would log in at the pace of the failures.
+            boolean failing = source.lastAnswerNanos - nanoTime.getAsLong() > 0;
+            next = failing && succeeded != null ? source.waiting.poll(succeeded) : source.waiting.poll();
             if (next == null && --source.permitsInUse == 0) {
                 sources.remove(key);
             }

@@ -312,10 +312,13 @@ public final class Logins implements AutoCloseable {
             Caller stranger, String user, String mechanism, Check check, BiFunction<Session, String, T> toResult) {
         Optional<User> before = access.get().user(user);
         var result = new CompletableFuture<T>();
-        CompletableFuture<Verified> checked = throttle.check(stranger.address(), user, result, () -> {
+        Supplier<CompletableFuture<Verified>> verify = () -> {
             requireUsableCopy();
             return check.apply(access.get());
-        });
+        };
+        CompletableFuture<Verified> checked = mechanism.equals(TOKEN)
+                ? throttle.checkSigned(verify)
+                : throttle.check(stranger.address(), user, result, verify);
         checked.whenComplete((verified, failure) -> {
             if (failure == null) {
                 Session session = open(stranger, verified.identity(), () -> true);

@@ -70,6 +70,38 @@ class LoginThrottleTest {
     }
 
     @Test
+    void aFleetRestartsAtOnceBesideOneWithAWrongPasswordBehindTheSameAddress() throws Exception {
+        for (int i = 0; i < 300; i++) {
+            guess("10.0.0.1", "stale", new CompletableFuture<>());
+        }
+        List<CompletableFuture<String>> fleet = new ArrayList<>();
+        for (int i = 0; i < 500; i++) {
+            fleet.add(login("10.0.0.1", "shop"));
+        }
+
+        advance(FAILURE_INTERVAL.multipliedBy(2));
+
+        assertThat(fleet).allSatisfy(pod -> assertThat(pod).isCompletedWithValue("in"));
+        assertThat(guesses).isEqualTo(PERMITS + 2);
+    }
+
+    @Test
+    void invalidTokensDelayOnlyThemselves() {
+        List<CompletableFuture<String>> invalid = new ArrayList<>();
+        for (int i = 0; i < 300; i++) {
+            invalid.add(throttle.checkSigned(() -> {
+                throw new RejectedLogin(Rejection.INVALID_TOKEN, "");
+            }));
+        }
+
+        assertThat(throttle.checkSigned(() -> CompletableFuture.completedFuture("in")))
+                .isCompletedWithValue("in");
+        assertThat(invalid).noneMatch(CompletableFuture::isDone);
+        advance(FAILURE_INTERVAL);
+        assertThat(invalid).allMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
     void aLoginThatGetsNoPermitIsToldToRetryAndItsAddressRecovers() throws Exception {
         for (int i = 0; i < 500; i++) {
             guess("10.0.0.1", "shop", new CompletableFuture<>());
