@@ -258,6 +258,8 @@ public final class Node implements AutoCloseable {
         GroupLimits groups = node.config().timing().groups().limits();
         node.measure(HeapShare.GROUPS, groups.hardLimitBytes(), coordinator::groupBytes);
         node.measure(HeapShare.OFFSETS, groups.maxOffsetBytes(), coordinator::offsetBytes);
+        node.budgetWatch().add(coordinator::groupPressure);
+        node.budgetWatch().add(coordinator::offsetPressure);
         node.measure(
                 HeapShare.TRANSACTIONS,
                 node.config().transactions().maxBytes(),

@@ -6,12 +6,16 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
 import io.raftlog.model.Acl;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateTopicsOptions;
@@ -20,6 +24,7 @@ import org.apache.kafka.clients.admin.TransactionListing;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,20 +67,51 @@ class UserSharesTest {
     }
 
     @Test
-    void aFloodOfGroupsLeavesRoomForOthers() throws Exception {
+    @LongRunning("700 groups on 64 partitions")
+    void oneTimeGroupsAreAllAcceptedAndKeepTheirOffsets() throws Exception {
+        shop.createTopics(List.of(topic("shop-wide", 64))).all().get();
+        Map<TopicPartition, OffsetAndMetadata> offsets = IntStream.range(0, 64)
+                .boxed()
+                .collect(Collectors.toMap(i -> new TopicPartition("shop-wide", i), i -> new OffsetAndMetadata(i)));
+        List<String> groups =
+                IntStream.range(0, 700).mapToObj(i -> "shop-once-" + i).toList();
+
+        for (String group : groups) {
+            shop.alterConsumerGroupOffsets(group, offsets).all().get();
+        }
+
+        assertThat(shop.listConsumerGroupOffsets(groups.get(0))
+                        .partitionsToOffsetAndMetadata()
+                        .get())
+                .isEqualTo(offsets);
+        shop.deleteConsumerGroups(groups).all().get();
+    }
+
+    @Test
+    void aFloodOfGroupsLeavesRoomForOthersAndItsUserIsNamed(io.raftlog.client.admin.Admin admin, ClusterControl cluster)
+            throws Exception {
         superuser
                 .createTopics(List.of(topic("flooder", 1), topic("shop", 1)))
                 .all()
                 .get();
 
-        int groups = 0;
-        while (isAccepted(commit(flooder, "flooder", groups))) {
-            groups++;
+        Map<String, Object> impatient = new HashMap<>(cluster.kafkaConfig("flooder", PASSWORD));
+        impatient.put("retries", 3);
+        try (Admin flood = Admin.create(impatient)) {
+            // The flood goes on after a refusal, because packing its groups makes some room.
+            await().atMost(KafkaClients.DEADLINE.multipliedBy(3)).untilAsserted(() -> {
+                while (isAccepted(commit(flood, "flooder", ids), TimeoutException.class)) {
+                    ids++;
+                }
+                var node = admin.describeCluster().join().nodes().get(0);
+                assertThat(node.status().orElseThrow().notices())
+                        .anySatisfy(notice ->
+                                assertThat(notice.message()).contains("budget groups", "User:flooder holds most"));
+            });
         }
 
-        assertThat(groups).isPositive();
-        assertThat(isAccepted(commit(shop, "shop", 0))).isTrue();
-        assertThat(isAccepted(commit(flooder, "flooder", groups))).isFalse();
+        assertThat(ids).isPositive();
+        commit(shop, "shop", 0).get();
     }
 
     @Test
@@ -97,7 +133,7 @@ class UserSharesTest {
         for (int step = 1 << 11; step > 0; step /= 2) {
             var dryRun = client.createTopics(
                     List.of(topic("flooder", accepted + step)), new CreateTopicsOptions().validateOnly(true));
-            accepted += isAccepted(dryRun.all()) ? step : 0;
+            accepted += isAccepted(dryRun.all(), PolicyViolationException.class) ? step : 0;
         }
         return accepted;
     }
@@ -112,12 +148,13 @@ class UserSharesTest {
                 .all();
     }
 
-    private static boolean isAccepted(Future<?> response) throws InterruptedException {
+    private static boolean isAccepted(Future<?> response, Class<? extends Exception> refusal)
+            throws InterruptedException {
         try {
             response.get();
             return true;
         } catch (ExecutionException refused) {
-            assertThat(refused).hasCauseInstanceOf(PolicyViolationException.class);
+            assertThat(refused).hasCauseInstanceOf(refusal);
             return false;
         }
     }

@@ -223,7 +223,7 @@ class HostileNodeTest {
     void stateThatPilesUpIsRefusedBeforeTheHeapIsFull() throws IOException {
         List<AbstractResponse> responses = node().endure(Attack.STATE_FLOOD);
 
-        assertThat(errors(responses, ApiKeys.JOIN_GROUP)).contains(Errors.NONE, Errors.POLICY_VIOLATION);
+        assertThat(errors(responses, ApiKeys.JOIN_GROUP)).contains(Errors.NONE, Errors.COORDINATOR_LOAD_IN_PROGRESS);
         assertThat(errors(responses, ApiKeys.PRODUCE)).contains(Errors.NONE, Errors.POLICY_VIOLATION);
     }
 

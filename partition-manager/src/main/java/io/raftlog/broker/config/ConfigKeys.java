@@ -481,9 +481,9 @@ public final class ConfigKeys {
                     between(0, 1_000_000),
                     LOW,
                     "Maximum number of consumer groups in the cluster, including those that only have committed offsets. 0: by"
-                            + " the heap; about 11,000 with 384 MiB, and at most a million. At the limit, groups that are"
-                            + " unused for longer than offsets.retention.minutes are evicted; if there are none, new"
-                            + " groups are refused. The value on the group coordinator's node applies.")
+                            + " the heap; about 11,000 with 384 MiB, and at most a million. Above half of it, groups that are"
+                            + " unused for longer than offsets.retention.minutes are evicted. At the limit, new"
+                            + " groups must retry. The value on the group coordinator's node applies.")
             .define(
                     GROUP_MAX_BYTES,
                     LONG,
@@ -491,8 +491,8 @@ public final class ConfigKeys {
                     between(0, 64L * 1024 * MIB),
                     LOW,
                     "Heap for consumer groups, with their members, subscriptions, assignments, and long ids and offset metadata."
-                            + " 0: by the heap; about 17 MiB of 384 MiB. At the limit, new groups and members are refused, and"
-                            + " groups that are unused for longer than offsets.retention.minutes are evicted. Existing"
+                            + " 0: by the heap; about 17 MiB of 384 MiB. Above half of it, idle groups are packed or evicted, and"
+                            + " histories of rebalances are shortened. At the limit, new groups and members must retry. Existing"
                             + " ones may grow by another quarter.")
             .define(
                     GROUP_MAX_MEMBERS,
@@ -508,9 +508,9 @@ public final class ConfigKeys {
                     between(0, 10_000_000),
                     LOW,
                     "Maximum number of committed offsets in the cluster, one for each partition that a group reads. 0: by the"
-                            + " heap; about 28,000 with 384 MiB, and at most two million. At the limit, groups that are"
-                            + " unused for longer than offsets.retention.minutes are evicted; if there are none, the"
-                            + " first offset for a further partition is refused. All offsets are in the memory of"
+                            + " heap; about 28,000 with 384 MiB, and at most two million. Above half of it, idle groups are"
+                            + " packed, after which about 30 offsets count as one, or evicted. At the limit, the"
+                            + " first offset for a further partition must be retried. All offsets are in the memory of"
                             + " every founding node, and in each checkpoint of the metadata.")
             .define(
                     OFFSETS_RETENTION_MINUTES,
@@ -519,7 +519,7 @@ public final class ConfigKeys {
                     between(1, Integer.MAX_VALUE),
                     LOW,
                     "A group without members keeps its offsets at least this long after it was last used. Unlike in"
-                            + " Kafka, it keeps them afterwards too, until it is evicted because a limit is reached"
+                            + " Kafka, it keeps them afterwards too, until it is evicted because half of a limit is used"
                             + " (group.max.groups, group.max.offsets).")
             .defineInternal(
                     LEADER_BALANCE_INTERVAL_MS,

@@ -351,21 +351,15 @@ public record NodeConfig(
         private GroupSettings groups() throws NodeStartException {
             Duration sessionTimeout = millis(ConfigKeys.GROUP_SESSION_TIMEOUT_MS);
             Set<String> kafkaKeys = GroupConfigKeys.DEFINITIONS.names();
-            // By default, groups without members may take half of the heap reserved for groups. The default
-            // group.max.bytes is four fifths of that heap, because existing groups may exceed the limit by a quarter.
-            long share = HeapShare.GROUPS.bytes();
+            var defaults = GroupLimits.ofHeap(Runtime.getRuntime().maxMemory(), number(ConfigKeys.GROUP_MAX_MEMBERS));
             var groups = new GroupSettings(
                     sessionTimeout.dividedBy(10),
                     sessionTimeout,
                     new GroupLimits(
-                            numberOr(
-                                    ConfigKeys.GROUP_MAX_GROUPS,
-                                    Math.min(1_000_000, share / 2 / GroupLimits.GROUP_BYTES)),
-                            number(ConfigKeys.GROUP_MAX_MEMBERS),
-                            numberOr(
-                                    ConfigKeys.GROUP_MAX_OFFSETS,
-                                    Math.min(2_000_000, HeapShare.OFFSETS.bytes() / GroupLimits.OFFSET_BYTES)),
-                            bytesOr(ConfigKeys.GROUP_MAX_BYTES, share * 4 / 5)),
+                            numberOr(ConfigKeys.GROUP_MAX_GROUPS, defaults.groups()),
+                            defaults.members(),
+                            numberOr(ConfigKeys.GROUP_MAX_OFFSETS, defaults.offsets()),
+                            bytesOr(ConfigKeys.GROUP_MAX_BYTES, defaults.bytes())),
                     Duration.ofMinutes(number(ConfigKeys.OFFSETS_RETENTION_MINUTES)),
                     kafkaKeys.stream().collect(Collectors.toMap(key -> key, this::number)));
             // Check only if a key was set: the defaults are consistent, and the check loads Kafka's coordinator, which

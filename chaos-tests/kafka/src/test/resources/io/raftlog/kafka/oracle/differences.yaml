@@ -365,12 +365,12 @@
 
 - subject: committed offsets of a group without members
   kafka: are deleted after `offsets.retention.minutes`
-  raftlog: are kept at least that long, and are then evicted only when another group needs the capacity. The retention time in a commit (versions 2 to 4) is ignored
+  raftlog: are kept at least that long, and are then evicted only when groups use half of a limit. The retention time in a commit (versions 2 to 4) is ignored
   reason: an application that was stopped for a week must not skip records ([design](../design/coordinators.md#limits-and-eviction))
 
 - subject: number of groups, committed offsets and members
   kafka: has no limit
-  raftlog: "`group.max.groups`, `group.max.offsets`, `group.max.members`. With 4 GiB of heap they are 140,000, 700,000 and 100,000. Exceeding one of the first two returns `POLICY_VIOLATION`, unless an idle group can be evicted"
+  raftlog: "`group.max.groups`, `group.max.offsets`, `group.max.members`. With 4 GiB of heap they are 140,000, 700,000 and 100,000. Exceeding one of the first two returns `COORDINATOR_LOAD_IN_PROGRESS`, which clients retry. About 30 offsets of an idle group count as one"
   reason: all of them are in memory
 
 - subject: group requests on which the coordinator fails
@@ -395,7 +395,7 @@
 
 - subject: memory of groups
   kafka: has no limit
-  raftlog: returns `POLICY_VIOLATION` for new groups and members above `group.max.bytes`, which follows the heap, and for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks, where a task counts once for each of its source topics. A subtopology id has at most 255 characters
+  raftlog: returns `COORDINATOR_LOAD_IN_PROGRESS` for new groups and members above `group.max.bytes`, which follows the heap, and `POLICY_VIOLATION` for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks, where a task counts once for each of its source topics. A subtopology id has at most 255 characters
   reason: members choose the size of their subscriptions and metadata
 
 - subject: "`group.initial.rebalance.delay.ms`, `consumer.assignment.interval.ms`"

@@ -518,7 +518,7 @@ public enum Attack {
     }
 
     /**
-     * Sends requests in concurrent rounds, until the node refuses one with {@code POLICY_VIOLATION} or
+     * Sends requests in concurrent rounds, until the node refuses one for lack of room or
      * {@code maxRequests} have been sent.
      */
     private static void untilRefused(
@@ -530,8 +530,9 @@ public enum Attack {
             }
             attacker.awaitResponses();
             if (attacker.kafkaResponses().stream()
-                    .anyMatch(response ->
-                            response.apiKey() == api && response.errorCounts().containsKey(Errors.POLICY_VIOLATION))) {
+                    .anyMatch(response -> response.apiKey() == api
+                            && (response.errorCounts().containsKey(Errors.POLICY_VIOLATION)
+                                    || response.errorCounts().containsKey(Errors.COORDINATOR_LOAD_IN_PROGRESS)))) {
                 return;
             }
         }

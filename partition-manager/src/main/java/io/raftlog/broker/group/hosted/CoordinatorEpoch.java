@@ -8,6 +8,7 @@ import io.raftlog.metadata.GroupLog;
 import io.raftlog.metadata.GroupLogImage;
 import io.raftlog.metadata.MetadataImage;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
@@ -128,22 +129,39 @@ final class CoordinatorEpoch implements AutoCloseable {
         return runtime.scheduleWriteOperation(name, SHARD, shard -> shard.write(operation));
     }
 
+    /** Runs a write operation that changes one group, which may be packed. */
+    <T> CompletableFuture<T> write(
+            String name, String groupId, Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
+        unpack(groupId);
+        return runtime.scheduleWriteOperation(name, SHARD, shard -> shard.write(groupId, operation));
+    }
+
     /**
      * Runs a write operation in a producer's transaction. The write takes effect only when {@link #endTransaction}
      * commits the transaction.
      */
     <T> CompletableFuture<T> write(
             String name,
+            String groupId,
             TransactionalProducer producer,
             Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
+        unpack(groupId);
         return runtime.scheduleTransactionalWriteOperation(
                 name,
                 SHARD,
                 producer.transactionalId(),
                 producer.id(),
                 producer.epoch(),
-                shard -> shard.write(operation),
+                shard -> shard.write(groupId, operation),
                 ApiKeys.TXN_OFFSET_COMMIT.latestVersion());
+    }
+
+    /**
+     * Queues the unpacking of a group ahead of its operation, which fails if this does. To retry the operation after
+     * unpacking instead would let a later commit overtake it.
+     */
+    private void unpack(String groupId) {
+        write("unpack", operations -> operations.capacity().unpack(groupId));
     }
 
     /**
@@ -165,6 +183,28 @@ final class CoordinatorEpoch implements AutoCloseable {
     <T> CompletableFuture<T> read(String name, BiFunction<GroupOperations, Long, T> operation) {
         return runtime.scheduleReadOperation(
                 name, SHARD, (shard, committed) -> operation.apply(shard.operations(), committed));
+    }
+
+    /** Like {@link #read(String, BiFunction)}, for a query about one group, which may be packed. */
+    <T> CompletableFuture<T> read(String name, String groupId, BiFunction<GroupOperations, Long, T> query) {
+        return runtime.scheduleReadOperation(
+                        name,
+                        SHARD,
+                        (shard, committed) -> shard.isPacked(groupId, committed)
+                                ? readLatest(name, groupId, operations -> query.apply(operations, Long.MAX_VALUE))
+                                : CompletableFuture.completedFuture(query.apply(shard.operations(), committed)))
+                .thenCompose(Function.identity());
+    }
+
+    /** Reads the latest state of a group, and completes once that state is on disk on a majority. */
+    <T> CompletableFuture<T> readLatest(String name, String groupId, Function<GroupOperations, T> query) {
+        return readLatest(name, shard -> shard.query(groupId, PackedGroup::allRecords, query));
+    }
+
+    /** Reads the latest state of the shard, and completes once that state is on disk on a majority. */
+    <T> CompletableFuture<T> readLatest(String name, Function<GroupShard, T> query) {
+        return runtime.scheduleWriteOperation(
+                name, SHARD, shard -> new CoordinatorResult<>(List.of(), query.apply(shard)));
     }
 
     /** Completes once this node has confirmed with a majority that it still leads. */

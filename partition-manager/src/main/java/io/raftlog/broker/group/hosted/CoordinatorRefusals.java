@@ -121,11 +121,19 @@ final class CoordinatorRefusals {
         return limitExceeded(groupId, limits.offsets() + " committed offsets", "group.max.offsets");
     }
 
-    static Refusal tooManyBytes(GroupLimits limits) {
+    static Refusal stillPacked(String groupId) {
         return new Refusal(
-                ErrorCode.LIMIT_EXCEEDED,
+                ErrorCode.BUSY,
+                "there is no room yet to resume group \"" + Names.printable(groupId) + "\"",
+                "try again shortly; see which limit is reached: raftlog cluster health");
+    }
+
+    /** @param couldFit whether the request would fit if there were no other group, so that a retry can succeed */
+    static Refusal tooManyBytes(GroupLimits limits, boolean couldFit) {
+        return new Refusal(
+                couldFit ? ErrorCode.BUSY : ErrorCode.LIMIT_EXCEEDED,
                 "consumer groups have reached the cluster's limit of " + limits.bytes() + " bytes of heap",
-                "delete unused groups: raftlog group list, raftlog group delete GROUP; or raise group.max.bytes on every node");
+                hint("group.max.bytes"));
     }
 
     /**
@@ -135,18 +143,20 @@ final class CoordinatorRefusals {
      */
     static Refusal shareExceeded(String groupId, String key) {
         return new Refusal(
-                ErrorCode.LIMIT_EXCEEDED,
+                ErrorCode.BUSY,
                 "group \"" + Names.printable(groupId) + "\" would exceed its owner's share of " + key,
-                "delete the owner's unused groups: raftlog group list, raftlog group delete GROUP; or raise " + key
-                        + " on every node");
+                hint(key));
     }
 
     private static Refusal limitExceeded(String groupId, String limit, String key) {
         return new Refusal(
-                ErrorCode.LIMIT_EXCEEDED,
-                "group \"" + groupId + "\" would exceed the cluster's limit of " + limit,
-                "delete unused groups: raftlog group list, raftlog group delete GROUP; or raise " + key
-                        + " on every node");
+                ErrorCode.BUSY, "group \"" + groupId + "\" would exceed the cluster's limit of " + limit, hint(key));
+    }
+
+    /** @param key the setting of the limit that is scarce */
+    static String hint(String key) {
+        return "reuse group ids, or delete unused groups: raftlog group list, raftlog group delete GROUP; or, on every node,"
+                + " lower offsets.retention.minutes or raise " + key;
     }
 
     private static String membersCommand(String groupId) {

@@ -32,6 +32,7 @@ record DeletedGroupNotes(GroupIndex index) {
         List<CoordinatorRecord> records = new ArrayList<>();
         for (CoordinatorRecord record : result.records()) {
             if (!GroupNote.is(record)
+                    || GroupNote.keyOf(record).hasPacked()
                     || !deleted.contains(GroupNote.keyOf(record).getGroupId())) {
                 records.add(record);
             }

@@ -4,7 +4,9 @@ import io.raftlog.broker.config.GroupLimits;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.GroupShares.Amounts;
+import io.raftlog.broker.runtime.BudgetPressure;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.access.UserShare;
 import io.raftlog.protocol.ErrorCode;
@@ -12,18 +14,13 @@ import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.RaftGroupHandle;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.apache.kafka.common.message.JoinGroupRequestData;
-import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
@@ -32,12 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces the limits on the number of groups and offsets. When a limit is reached, the least recently used groups are
- * evicted, but only if Kafka would already have expired them: they have no members and have been unused for the offset
- * retention period. See {@code docs/design/coordinators.md}.
- *
- * <p>An operation is admitted as soon as enough groups can be evicted. The eviction runs afterwards as a separate
- * operation, so that its records do not count against the batch size limit of the admitted operation.
+ * Enforces the limits on the number of groups and offsets. {@link IdleGroups} makes room in the background, so a
+ * request that finds none gets an error that clients retry. See {@code docs/design/coordinators.md}.
  *
  * <p>The heap usage of groups is limited as well. At that limit no group or member is added. Existing groups may exceed
  * the limit by a quarter, so that they can still rebalance.
@@ -49,10 +42,10 @@ import org.slf4j.LoggerFactory;
 final class GroupCapacity {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCapacity.class);
     private static final long WARNING_INTERVAL_MS = Duration.ofMinutes(1).toMillis();
-    /** An eviction frees an additional 1% of the limit, so that the scan over all groups runs less often. */
-    private static final int HEADROOM_DIVISOR = 100;
+    /** Classic members are counted early once they may have grown by this part of the limit. */
+    private static final int RECOUNT_DIVISOR = 100;
 
-    /** The interval at which classic members are counted, and idle groups evicted, while memory is scarce. */
+    /** The interval at which classic members are counted. */
     private static final long RECOUNT_INTERVAL_MS = 1_000;
 
     /**
@@ -77,24 +70,17 @@ final class GroupCapacity {
      */
     private static final int MAX_TASK_INPUTS = 100_000;
 
-    /**
-     * After a search that finds no evictable group, the next search is delayed by one millisecond for every this many
-     * groups.
-     */
-    private static final int GROUPS_PER_BACKOFF_MS = 50;
-
-    private final GroupCoordinatorShard library;
     private final LibraryGroups libraryGroups;
     private final GroupIndex index;
-    private final GroupSettings settings;
+
     private final GroupLimits limits;
     private final GroupTimer timer;
     private final Time time;
-    private final Supplier<Set<String>> inTransactions;
+
     private final GroupOwners owners;
     private final GroupShares shares;
 
-    private long nextSearchMs = Long.MIN_VALUE;
+    private final IdleGroups idle;
 
     /** The estimated heap bytes of classic groups and their members, as of the last {@link #countClassicMembers}. */
     private long countedBytes;
@@ -118,14 +104,14 @@ final class GroupCapacity {
             GroupTimer timer,
             Time time,
             Supplier<Set<String>> inTransactions) {
-        this.library = library;
+
         this.libraryGroups = new LibraryGroups(library);
         this.index = index;
-        this.settings = settings;
+
         this.limits = settings.limits();
         this.timer = timer;
         this.time = time;
-        this.inTransactions = inTransactions;
+
         this.owners = new GroupOwners(index, libraryGroups, timer);
         this.shares = new GroupShares(
                 index,
@@ -134,10 +120,18 @@ final class GroupCapacity {
                 timer,
                 time,
                 () -> new Amounts(
-                        libraryGroups.count(),
+                        groupCount(),
                         index.offsetCount() + index.pendingNewOffsets().size(),
-                        usedBytes()),
-                () -> evictable(list()));
+                        usedBytes()));
+        this.idle = new IdleGroups(library, index, owners, shares, settings, timer, time, inTransactions);
+    }
+
+    IdleGroups idle() {
+        return idle;
+    }
+
+    private int groupCount() {
+        return libraryGroups.count() + index.packedGroups(Long.MAX_VALUE).size();
     }
 
     GroupOwners owners() {
@@ -162,29 +156,32 @@ final class GroupCapacity {
         if (shares.room(groupId, Amounts::groups, limits.groups(), 1) == 0) {
             throw new RequestException(shareExceeded(groupId, "group.max.groups"));
         }
-        int excess = libraryGroups.count() + 1 - limits.groups();
-        if (excess > 0) {
-            if (evictableForRequest().size() < excess) {
-                throw refuse(CoordinatorRefusals.tooManyGroups(groupId, limits));
-            }
-            scheduleEviction();
+        if (groupCount() >= limits.groups()) {
+            throw refuse(CoordinatorRefusals.tooManyGroups(groupId, limits));
         }
         uncountedBytes += LibraryGroups.bytesOfGroup(groupId);
     }
 
     /**
-     * Searches for evictable groups. A search visits every group, so after a search that found none, this method
-     * returns an empty list for a while without searching.
+     * Restores the records of a group if it is packed. The group is no newcomer, so it may exceed its owner's share
+     * and the limit on offsets. Otherwise a flood of new groups would lock out a job that runs once a week.
      */
-    private List<String> evictableForRequest() {
-        if (time.hiResClockMs() < nextSearchMs) {
-            return List.of();
-        }
-        List<String> evictable = evictable(list());
-        if (evictable.isEmpty()) {
-            nextSearchMs = time.hiResClockMs() + libraryGroups.count() / GROUPS_PER_BACKOFF_MS;
-        }
-        return evictable;
+    CoordinatorResult<Void, CoordinatorRecord> unpack(String groupId) {
+        List<CoordinatorRecord> records = new ArrayList<>();
+        index.packed(groupId).ifPresent(group -> {
+            long added = (long) group.offsetCount() - group.chargedOffsets();
+            if (shares.room(groupId, Amounts::offsets, limits.offsets() * 5L / 4, added) < added) {
+                throw new RequestException(shareExceeded(groupId, "group.max.offsets"));
+            }
+            long borrowed = Math.min(added, index.offsetCount() + added - limits.offsets());
+            if (borrowed > 0) {
+                requireBytes(borrowed * GroupLimits.OFFSET_BYTES, limits.hardLimitBytes());
+            }
+            idle.onUnpacked(groupId);
+            records.add(group.tombstone());
+            records.addAll(group.allRecords());
+        });
+        return new CoordinatorResult<>(records);
     }
 
     /** Throws {@link RequestException} unless there is room for a member of a consumer group or a streams group. */
@@ -241,7 +238,8 @@ final class GroupCapacity {
             requireWritable(result.records());
         }
         long growth = index.costs().growth(result.records());
-        if (growth > 0) {
+        // Packing is never refused, because it frees offsets even where it takes some bytes.
+        if (growth > 0 && result.records().stream().noneMatch(GroupCapacity::packs)) {
             // The records that grow belong to one group, unless all are notes. Notes alone are not limited by a share.
             result.records().stream()
                     .filter(record -> !GroupNote.is(record))
@@ -250,6 +248,12 @@ final class GroupCapacity {
                             record -> requireBytes(RecordCosts.groupOf(record.key()), growth, limits.hardLimitBytes()),
                             () -> requireBytes(growth, limits.hardLimitBytes()));
         }
+    }
+
+    private static boolean packs(CoordinatorRecord record) {
+        return record.value() != null
+                && GroupNote.is(record)
+                && GroupNote.keyOf(record).hasPacked();
     }
 
     /**
@@ -294,12 +298,11 @@ final class GroupCapacity {
     }
 
     private void requireBytes(long bytes, long limit) {
-        if (usedBytes() + bytes > limit || isScarce()) {
+        if (usedBytes() + bytes > limit) {
             countClassicMembers();
-            timer.scheduleIfAbsent("evict-for-memory", RECOUNT_INTERVAL_MS, TimeUnit.MILLISECONDS, true, this::evict);
         }
         if (usedBytes() + bytes > limit) {
-            throw refuse(CoordinatorRefusals.tooManyBytes(limits));
+            throw refuse(CoordinatorRefusals.tooManyBytes(limits, bytes <= limit));
         }
     }
 
@@ -308,15 +311,17 @@ final class GroupCapacity {
      * visits every group.
      */
     private void countClassicMembers() {
-        if (time.hiResClockMs() >= nextCountMs || uncountedBytes > limits.bytes() / HEADROOM_DIVISOR) {
+        if (time.hiResClockMs() >= nextCountMs || uncountedBytes > limits.bytes() / RECOUNT_DIVISOR) {
             nextCountMs = time.hiResClockMs() + RECOUNT_INTERVAL_MS;
             countedBytes = libraryGroups.bytesOfClassicGroups(index::exists);
             uncountedBytes = 0;
         }
     }
 
+    /** Includes the offsets beyond their own limit, which transactions and unpacked groups can add. */
     private long usedBytes() {
-        return (long) GroupLimits.GROUP_BYTES * libraryGroups.count()
+        return (long) GroupLimits.GROUP_BYTES * groupCount()
+                + (long) GroupLimits.OFFSET_BYTES * Math.max(0, index.offsetCount() - limits.offsets())
                 + index.costs().bytes()
                 + timer.bytes()
                 + countedBytes
@@ -325,15 +330,13 @@ final class GroupCapacity {
 
     HostedGroups.Usage usage() {
         countClassicMembers();
-        return new HostedGroups.Usage(usedBytes(), (long) GroupLimits.OFFSET_BYTES * index.offsetCount());
-    }
-
-    /**
-     * Whether groups use more than 90% of their heap limit. Eviction starts there, so that idle groups are evicted
-     * before any request is refused.
-     */
-    private boolean isScarce() {
-        return usedBytes() > limits.bytes() / 10 * 9;
+        BudgetPressure count = shares.pressure(HeapShare.GROUPS, Amounts::groups, limits.groups(), "group.max.groups");
+        BudgetPressure bytes = shares.pressure(HeapShare.GROUPS, Amounts::bytes, limits.bytes(), "group.max.bytes");
+        return new HostedGroups.Usage(
+                usedBytes(),
+                (long) GroupLimits.OFFSET_BYTES * index.offsetCount(),
+                count.ratio() > bytes.ratio() ? count : bytes,
+                shares.pressure(HeapShare.OFFSETS, Amounts::offsets, limits.offsets(), "group.max.offsets"));
     }
 
     /** Throws {@link RequestException} unless there is room for this many new offsets. */
@@ -345,98 +348,23 @@ final class GroupCapacity {
 
     /** The reason why {@link #roomForOffsets} is less than {@code wanted}. */
     Refusal tooManyOffsets(String groupId, long wanted) {
+        idle.onRefusal();
         return shares.room(groupId, Amounts::offsets, limits.offsets(), wanted) < wanted
                 ? shareExceeded(groupId, "group.max.offsets")
                 : CoordinatorRefusals.tooManyOffsets(groupId, limits);
     }
 
     private Refusal shareExceeded(String groupId, String key) {
+        idle.onRefusal();
         Refusal refusal = CoordinatorRefusals.shareExceeded(groupId, key);
         warn(refusal.message() + "; the owner is " + Names.printable(owners.of(groupId)), refusal.hint());
         return refusal;
     }
 
-    /**
-     * The number of new offsets that fit within the limit, at most {@code wanted}. Schedules an eviction if one is
-     * needed.
-     */
+    /** The number of new offsets that fit within the limit, at most {@code wanted}. */
     long roomForOffsets(String groupId, long wanted) {
         long free = (long) limits.offsets() - index.offsetCount();
-        if (wanted > 0 && wanted > free) {
-            free += evictableForRequest().stream()
-                    .filter(other -> !other.equals(groupId))
-                    .mapToLong(index::offsetCount)
-                    .sum();
-            if (free > 0) {
-                scheduleEviction();
-            }
-        }
         return Math.max(0, Math.min(shares.room(groupId, Amounts::offsets, limits.offsets(), wanted), free));
-    }
-
-    /**
-     * Schedules an eviction if the number of committed offsets exceeds its limit. The end of a transaction can cause
-     * this, because its offsets are counted only when it commits. It can also give a group its first records.
-     */
-    void onTransactionEnded() {
-        owners.scheduleWrite();
-        if (index.offsetCount() > limits.offsets()) {
-            scheduleEviction();
-        }
-    }
-
-    private void scheduleEviction() {
-        timer.scheduleIfAbsent("evict-idle-groups", 0, TimeUnit.MILLISECONDS, true, this::evict);
-    }
-
-    private CoordinatorResult<Void, CoordinatorRecord> evict() {
-        List<ListedGroup> all = list();
-        long groups = Math.max(excess(all.size(), limits.groups()), isScarce() ? 1 + all.size() / HEADROOM_DIVISOR : 0);
-        long offsets = excess(index.offsetCount(), limits.offsets());
-        List<String> evicted = new ArrayList<>();
-        for (String groupId : evictable(all)) {
-            if (groups <= 0 && offsets <= 0) {
-                break;
-            }
-            LOG.warn(
-                    "evicting group \"{}\" and its offsets, unused since {}; to keep more groups,"
-                            + " raise group.max.groups, group.max.offsets and group.max.bytes",
-                    groupId,
-                    Instant.ofEpochMilli(index.lastUsedMs(groupId)));
-            evicted.add(groupId);
-            groups--;
-            offsets -= index.offsetCount(groupId);
-        }
-        if (evicted.isEmpty()) {
-            return new CoordinatorResult<>(List.of());
-        }
-        var context = SdkRequestContext.of(ApiKeys.DELETE_GROUPS);
-        // The write is not atomic, because the records may not fit into one Raft entry.
-        return new CoordinatorResult<>(library.deleteGroups(context, evicted).records(), false);
-    }
-
-    private static long excess(long count, int limit) {
-        return count > limit ? count - limit + limit / HEADROOM_DIVISOR : 0;
-    }
-
-    /**
-     * Returns the groups that may be evicted, least recently used first. Empty groups without offsets are skipped:
-     * members may be about to join, and the Kafka library deletes such groups itself.
-     */
-    private List<String> evictable(List<ListedGroup> all) {
-        long cutoffMs = time.milliseconds() - settings.offsetsRetention().toMillis();
-        Set<String> transactional = inTransactions.get();
-        return all.stream()
-                .filter(group -> group.groupState().equals("Empty"))
-                .map(ListedGroup::groupId)
-                .filter(groupId -> index.offsetCount(groupId) > 0 && !transactional.contains(groupId))
-                .filter(groupId -> index.lastUsedMs(groupId) <= cutoffMs)
-                .sorted(Comparator.comparingLong(index::lastUsedMs))
-                .toList();
-    }
-
-    private List<ListedGroup> list() {
-        return library.listGroups(List.of(), List.of(), Long.MAX_VALUE);
     }
 
     /**
@@ -444,6 +372,9 @@ final class GroupCapacity {
      * log is the only place that shows the reason.
      */
     private RequestException refuse(Refusal refusal) {
+        if (refusal.code() == ErrorCode.BUSY) {
+            idle.onRefusal();
+        }
         warn(refusal.message(), refusal.hint());
         return new RequestException(refusal);
     }

@@ -14,6 +14,7 @@ import io.raftlog.protocol.v1.ListedGroup;
 import io.raftlog.protocol.v1.MemberProgress;
 import io.raftlog.protocol.v1.Subscription;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,12 +24,15 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.Subtopology;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.TaskIds;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.TopicInfo;
@@ -99,7 +103,7 @@ final class GroupDescriber {
     }
 
     List<ListedGroup> list(long committed) {
-        return library.listGroups(List.of(), List.of(), committed).stream()
+        Stream<ListedGroup> unpacked = library.listGroups(List.of(), List.of(), committed).stream()
                 .map(group -> ListedGroup.newBuilder()
                         .setGroupId(group.groupId())
                         .setState(state(group.groupState()))
@@ -107,9 +111,36 @@ final class GroupDescriber {
                                 group.groupType().equals(Group.GroupType.CLASSIC.toString())
                                         ? classicMemberCount(group.groupId(), committed)
                                         : index.members(group.groupId()).size())
-                        .build())
+                        .setIdleMs(hasMembers(group.groupId()) ? 0 : idleMs(index.lastUsedMs(group.groupId())))
+                        .build());
+        Stream<ListedGroup> packed = index.packedGroups(committed).stream()
+                .map(group -> ListedGroup.newBuilder()
+                        .setGroupId(group.groupId())
+                        .setState(GroupState.GROUP_STATE_EMPTY)
+                        .setIdleMs(idleMs(group.lastUsedMs()))
+                        .build());
+        return Stream.concat(unpacked, packed)
                 .sorted(Comparator.comparing(ListedGroup::getGroupId))
                 .toList();
+    }
+
+    /** Lists the latest state of the groups for a Kafka client. */
+    List<ListGroupsResponseData.ListedGroup> list(ListGroupsRequestData request) {
+        var listed = new ArrayList<>(library.listGroups(request.statesFilter(), request.typesFilter(), Long.MAX_VALUE));
+        if (request.statesFilter().isEmpty()
+                || request.statesFilter().stream().map(String::trim).anyMatch("Empty"::equalsIgnoreCase)) {
+            Set<Group.GroupType> types =
+                    request.typesFilter().stream().map(Group.GroupType::parse).collect(Collectors.toSet());
+            index.packedGroups(Long.MAX_VALUE).stream()
+                    .map(PackedGroup::listing)
+                    .filter(group -> types.isEmpty() || types.contains(Group.GroupType.parse(group.groupType())))
+                    .forEach(listed::add);
+        }
+        return listed;
+    }
+
+    private long idleMs(long lastUsedMs) {
+        return Math.max(1, time.milliseconds() - lastUsedMs);
     }
 
     /** Throws {@link GroupIdNotFoundException} if there is no such group. */

@@ -4,6 +4,7 @@ import io.raftlog.metadata.v1.NoteKey;
 import io.raftlog.metadata.v1.RebalanceNote;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -75,6 +76,7 @@ final class GroupIndex {
     private final TimelineInteger offsetCount;
     private final TimelineHashSet<OffsetCommitKey> pendingNewOffsets;
     private final TimelineHashMap<String, Long> lastUsedMs;
+    private final TimelineHashMap<String, PackedGroup> packed;
 
     /**
      * @param waiters the members' long polls; a member is woken when its next heartbeat would return a new assignment
@@ -96,13 +98,27 @@ final class GroupIndex {
         offsetCount = new TimelineInteger(registry);
         pendingNewOffsets = new TimelineHashSet<>(registry, 0);
         lastUsedMs = new TimelineHashMap<>(registry, 0);
+        packed = new TimelineHashMap<>(registry, 0);
     }
 
     RecordCosts costs() {
         return costs;
     }
 
-    /** Whether the group exists, even if it only has offsets. */
+    Optional<PackedGroup> packed(String groupId) {
+        return Optional.ofNullable(packed.get(groupId));
+    }
+
+    /** Whether the group is packed at an offset of the group log. */
+    boolean isPacked(String groupId, long committed) {
+        return packed.containsKey(groupId, committed);
+    }
+
+    Collection<PackedGroup> packedGroups(long committed) {
+        return packed.values(committed);
+    }
+
+    /** Whether the group exists unpacked, even if it only has offsets. */
     boolean exists(String groupId) {
         return hasEpoch(groupId) || offsets.groups().contains(groupId);
     }
@@ -121,7 +137,7 @@ final class GroupIndex {
         }
     }
 
-    /** The number of committed offsets of all groups. */
+    /** The number of committed offsets of all groups, with {@link PackedGroup#chargedOffsets} for packed ones. */
     int offsetCount() {
         return offsetCount.get();
     }
@@ -281,7 +297,14 @@ final class GroupIndex {
         costs.replay(record);
         NoteKey key = GroupNote.keyOf(record);
         Optional<byte[]> value = GroupNote.valueOf(record);
-        if (value.isPresent()) {
+        if (key.hasPacked()) {
+            Optional.ofNullable(packed.remove(key.getGroupId()))
+                    .ifPresent(old -> offsetCount.set(offsetCount() - old.chargedOffsets()));
+            value.map(bytes -> new PackedGroup(key.getGroupId(), bytes)).ifPresent(group -> {
+                packed.put(group.groupId(), group);
+                offsetCount.set(offsetCount() + group.chargedOffsets());
+            });
+        } else if (value.isPresent()) {
             notes.put(key.getGroupId(), key, value.get());
             if (key.hasRebalanceSlot()) {
                 markUsed(
@@ -340,13 +363,17 @@ final class GroupIndex {
 
     /**
      * Indexes the records of classic groups. These records never reach {@code replay}, because the Kafka library
-     * changes a classic group directly in memory.
+     * changes a classic group directly in memory. They include the tombstones of an empty group that it replaces.
      */
     void observe(CoordinatorResult<?, CoordinatorRecord> result) {
         if (!result.replayRecords()) {
-            result.records().stream()
-                    .filter(record -> record.key() instanceof GroupMetadataKey)
-                    .forEach(this::replay);
+            for (CoordinatorRecord record : result.records()) {
+                if (GroupNote.is(record)) {
+                    replayNote(record);
+                } else {
+                    replay(record);
+                }
+            }
         }
     }
 

@@ -22,7 +22,8 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
  * A record of raftlog's own in the group log. It describes a rebalance, an offset reset, the partition count of a
- * topic, or the group's owner. A note about a change is written together with the records of Kafka's coordinator library.
+ * topic, the group's owner, or a {@link PackedGroup}.
+ * A note about a change is written together with the records of Kafka's coordinator library.
  * {@link GroupRecordSerde} encodes notes, because the library's serializer accepts only its own messages.
  *
  * <p>Immutable.
@@ -67,6 +68,7 @@ final class GroupNote implements ApiMessage {
                 parse(TopicNote.parser(), value);
             }
             case OWNER -> parse(OwnerNote.parser(), value);
+            case PACKED -> new PackedGroup(noteKey.getGroupId(), value).allRecords();
             // The kind is unknown, so a later version of raftlog wrote this note. Keep it unchanged.
             case KIND_NOT_SET -> {}
         }

@@ -471,7 +471,7 @@ final class GroupOperations {
     }
 
     CoordinatorResult<Void, CoordinatorRecord> delete(String groupId) {
-        var result = library.deleteGroups(SdkRequestContext.of(ApiKeys.DELETE_GROUPS), List.of(groupId));
+        var result = capacity.idle().delete(List.of(groupId));
         for (DeletableGroupResult one : result.response()) {
             Errors error = Errors.forCode(one.errorCode());
             if (error != Errors.NONE) {

@@ -69,6 +69,7 @@ final class GroupOwners {
     String of(String groupId) {
         return index.note(key(groupId))
                 .map(note -> GroupNote.parse(OwnerNote.parser(), note).getPrincipal())
+                .or(() -> index.packed(groupId).map(PackedGroup::owner))
                 .orElseGet(() -> claims.getOrDefault(groupId, UserShare.NO_OWNER));
     }
 
@@ -86,12 +87,15 @@ final class GroupOwners {
                         !groups.exists(groupId) || index.note(key(groupId)).isPresent());
         var notes = claims.entrySet().stream()
                 .filter(claim -> index.exists(claim.getKey()))
-                .map(claim -> GroupNote.record(
-                        key(claim.getKey()),
-                        OwnerNote.newBuilder().setPrincipal(claim.getValue()).build()))
+                .map(claim -> record(claim.getKey(), claim.getValue()))
                 .toList();
         // The write is not atomic, because the notes may not fit into one Raft entry.
         return new CoordinatorResult<>(notes, false);
+    }
+
+    static CoordinatorRecord record(String groupId, String owner) {
+        return GroupNote.record(
+                key(groupId), OwnerNote.newBuilder().setPrincipal(owner).build());
     }
 
     private static NoteKey key(String groupId) {

@@ -1,6 +1,7 @@
 package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.config.GroupSettings;
+import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.v1.NoteKey;
@@ -60,10 +61,16 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     private final GroupMaps<ApiMessage, Long, CoordinatorRecord> pendingByKey;
 
     private final CompletableFuture<Void> started;
+    private final SnapshotRegistry registry;
+    private final Builder builder;
     private MetadataImage topics;
 
+    /** A second shard, which is empty except while it answers a query about a packed group. */
+    private @Nullable GroupShard scratch;
+
     private GroupShard(Builder builder) {
-        SnapshotRegistry registry = Objects.requireNonNull(builder.registry);
+        this.builder = builder;
+        registry = Objects.requireNonNull(builder.registry);
         Time time = Objects.requireNonNull(builder.time);
         topics = builder.topics;
         started = builder.started;
@@ -88,9 +95,51 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         return operations;
     }
 
+    /** Whether the group is packed now, or at this offset of the group log. */
+    boolean isPacked(String groupId, long committed) {
+        return index.isPacked(groupId, committed) || index.packed(groupId).isPresent();
+    }
+
+    /**
+     * Runs a query on the latest state of a group. A packed group stays packed, because monitoring reads all groups.
+     *
+     * @param needed selects the records of a packed group that the query reads
+     */
+    <T> T query(
+            String groupId, Function<PackedGroup, List<CoordinatorRecord>> needed, Function<GroupOperations, T> query) {
+        PackedGroup packed = index.packed(groupId).orElse(null);
+        if (packed == null) {
+            return query.apply(operations);
+        }
+        if (scratch == null) {
+            scratch = builder.withSnapshotRegistry(new SnapshotRegistry(new LogContext()))
+                    .build();
+            scratch.registry.idempotentCreateSnapshot(0);
+        }
+        scratch.topics = topics;
+        try {
+            for (CoordinatorRecord record : needed.apply(packed)) {
+                scratch.replay(0, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH, record);
+            }
+            return query.apply(scratch.operations);
+        } finally {
+            scratch.registry.revertToSnapshot(0);
+        }
+    }
+
+    /** Runs an operation that changes a group. The Kafka library would take a packed group for a new one. */
+    <T> CoordinatorResult<T, CoordinatorRecord> write(
+            String groupId, Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
+        if (index.packed(groupId).isPresent()) {
+            throw new RequestException(CoordinatorRefusals.stillPacked(groupId));
+        }
+        return write(operation);
+    }
+
     /** Runs an operation, and checks with {@link #admit} that there is room for its records. */
     <T> CoordinatorResult<T, CoordinatorRecord> write(
             Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
+        capacity.idle().onRequest();
         long joins = operations.guards().joins();
         try {
             return admit(operation.apply(operations));
@@ -126,6 +175,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     private <T> CoordinatorResult<T, CoordinatorRecord> admit(CoordinatorResult<T, CoordinatorRecord> generated) {
         var result = deletedNotes.clear(generated);
         capacity.requireRoomFor(result);
+        index.observe(result);
         return result;
     }
 
@@ -135,6 +185,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
             topics = ((TopicsImage) newImage).image();
             library.onLoaded(newImage);
             deleteOrphans();
+            capacity.idle().schedulePasses();
             started.complete(null);
         } catch (RuntimeException | LinkageError e) {
             started.completeExceptionally(e);
@@ -230,7 +281,8 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
                 deleteOrphans();
             }
         }
-        capacity.onTransactionEnded();
+        // The transaction may have given a group its first records.
+        capacity.owners().scheduleWrite();
     }
 
     private Set<String> groupsInTransactions() {

@@ -1,12 +1,12 @@
 package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.config.GroupLimits;
+import io.raftlog.broker.runtime.BudgetPressure;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.metadata.access.UserShare;
-import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
-import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.utils.Time;
@@ -16,7 +16,7 @@ import org.apache.kafka.common.utils.Time;
  * quarters of a limit are used. Only beyond that are the owners' groups counted, which visits every record.
  *
  * <p>A count is reused for a second, or until the usage has changed by 1% of the limit. Meanwhile the change is attributed to
- * the caller. Evictable groups count as free, so that the usage can still reach the limit that starts their eviction.
+ * the caller.
  *
  * <p>Confined to the coordinator's thread.
  */
@@ -33,7 +33,7 @@ final class GroupShares {
         }
     }
 
-    private record Count(long atMs, Amounts used, Amounts evictable, Map<String, Amounts> byOwner) {}
+    private record Count(long atMs, Amounts used, Map<String, Amounts> byOwner) {}
 
     private final GroupIndex index;
     private final LibraryGroups groups;
@@ -41,28 +41,23 @@ final class GroupShares {
     private final GroupTimer timer;
     private final Time time;
     private final Supplier<Amounts> used;
-    private final Supplier<Collection<String>> evictable;
-    private Count count = new Count(Long.MIN_VALUE, Amounts.ZERO, Amounts.ZERO, Map.of());
 
-    /**
-     * @param used the current usage of all groups together
-     * @param evictable searches for the groups that may be evicted
-     */
+    private Count count = new Count(Long.MIN_VALUE, Amounts.ZERO, Map.of());
+
+    /** @param used the current usage of all groups together */
     GroupShares(
             GroupIndex index,
             LibraryGroups groups,
             GroupOwners owners,
             GroupTimer timer,
             Time time,
-            Supplier<Amounts> used,
-            Supplier<Collection<String>> evictable) {
+            Supplier<Amounts> used) {
         this.index = index;
         this.groups = groups;
         this.owners = owners;
         this.timer = timer;
         this.time = time;
         this.used = used;
-        this.evictable = evictable;
     }
 
     /** Returns how much of {@code wanted} fits into the share of a group's owner; all of it if the group has no owner. */
@@ -81,29 +76,47 @@ final class GroupShares {
         }
         long change = total - resource.applyAsLong(count.used());
         long held = resource.applyAsLong(count.byOwner().getOrDefault(owner, Amounts.ZERO)) + change;
-        return Math.min(wanted, UserShare.room(limit, total - resource.applyAsLong(count.evictable()), held));
+        return Math.min(wanted, UserShare.room(limit, total, held));
     }
 
-    private Count count() {
+    /** The pressure on a limit. The owners are not counted while it is too low for a warning whoever they are. */
+    BudgetPressure pressure(HeapShare budget, ToLongFunction<Amounts> resource, long limit, String key) {
+        long total = resource.applyAsLong(used.get());
+        Map<String, Long> byOwner = new HashMap<>();
+        if (total > limit / 2) {
+            count().byOwner().forEach((owner, held) -> byOwner.put(owner, resource.applyAsLong(held)));
+        }
+        return BudgetPressure.of(budget.label(), limit, total, byOwner, CoordinatorRefusals.hint(key));
+    }
+
+    Amounts used() {
+        return used.get();
+    }
+
+    /** Reports what each group holds. */
+    void forEachGroup(BiConsumer<String, Amounts> action) {
         Map<String, Long> recordBytes = new HashMap<>();
         index.costs().forEach((groupId, bytes) -> recordBytes.merge(groupId, bytes, Long::sum));
-        Set<String> idle = new HashSet<>(evictable.get());
-        Amounts free = Amounts.ZERO;
-        Map<String, Amounts> byOwner = new HashMap<>();
+
         for (String groupId : groups.ids()) {
             long bytes = GroupLimits.GROUP_BYTES
                     + recordBytes.getOrDefault(groupId, 0L)
                     + groups.bytesOfClassicGroup(groupId, index::exists);
-            var group = new Amounts(1, index.offsetCount(groupId), bytes);
-            if (idle.contains(groupId)) {
-                free = free.plus(group);
-            } else {
-                byOwner.merge(owners.of(groupId), group, Amounts::plus);
-            }
+            action.accept(groupId, new Amounts(1, index.offsetCount(groupId), bytes));
         }
+        for (PackedGroup group : index.packedGroups(Long.MAX_VALUE)) {
+            action.accept(
+                    group.groupId(),
+                    new Amounts(1, group.chargedOffsets(), GroupLimits.GROUP_BYTES + group.chargedBytes()));
+        }
+    }
+
+    private Count count() {
+        Map<String, Amounts> byOwner = new HashMap<>();
+        forEachGroup((groupId, held) -> byOwner.merge(owners.of(groupId), held, Amounts::plus));
         timer.forEach((user, bytes) -> byOwner.merge(user, new Amounts(0, 0, bytes), Amounts::plus));
         index.pendingNewOffsets()
                 .forEach(offset -> byOwner.merge(owners.of(offset.group()), new Amounts(0, 1, 0), Amounts::plus));
-        return new Count(time.hiResClockMs(), used.get(), free, byOwner);
+        return new Count(time.hiResClockMs(), used.get(), byOwner);
     }
 }

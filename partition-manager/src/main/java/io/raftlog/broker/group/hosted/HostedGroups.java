@@ -10,11 +10,13 @@ import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
+import io.raftlog.broker.runtime.BudgetPressure;
 import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.transaction.TransactionalProducer;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.GroupLog;
@@ -64,9 +66,13 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     private static final int MAX_IN_FLIGHT = 20_000;
     private static final int MAX_QUEUED_SCANS = 2_000;
 
-    /** The estimated heap of the groups, and of their offsets, in bytes. */
-    record Usage(long groupBytes, long offsetBytes) {
-        private static final Usage NONE = new Usage(0, 0);
+    /** The estimated heap bytes of the groups and of their offsets, and the pressure on their limits. */
+    record Usage(long groupBytes, long offsetBytes, BudgetPressure groups, BudgetPressure offsets) {
+        private static final Usage NONE = new Usage(
+                0,
+                0,
+                new BudgetPressure(HeapShare.GROUPS.label(), 0, "", ""),
+                new BudgetPressure(HeapShare.OFFSETS.label(), 0, "", ""));
     }
 
     private final GroupSettings settings;
@@ -157,6 +163,16 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         return usage().offsetBytes();
     }
 
+    /** The pressure on the number and the heap of groups. Measured like {@link #groupBytes}. */
+    public BudgetPressure groupPressure() {
+        return usage().groups();
+    }
+
+    /** The pressure on the limit of offsets, from the last measurement. */
+    public BudgetPressure offsetPressure() {
+        return usage.offsets();
+    }
+
     /** Starts measuring the usage in the background, and returns the result of the previous measurement. */
     private Usage usage() {
         scan(epoch -> epoch.read(
@@ -221,7 +237,10 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
                 return CompletableFuture.failedFuture(Errors.INVALID_TXN_STATE.exception());
             }
             return epoch.write(
-                    "commit-in-transaction", producer, operations -> operations.commitInTransaction(commit, producer));
+                    "commit-in-transaction",
+                    commit.groupId(),
+                    producer,
+                    operations -> operations.commitInTransaction(commit, producer));
         }));
     }
 
@@ -246,14 +265,14 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     @Override
     public CompletableFuture<GroupOffsets> stableOffsets(
             String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions) {
-        // Run this query as a write operation without records, because a read operation of Kafka's coordinator runtime
-        // would miss offsets that are still being replicated.
-        return translate(groupId, () -> false, confirmLeadership())
-                .thenCompose(confirmed -> write(
-                        groupId,
-                        "stable-offsets",
-                        operations -> new CoordinatorResult<>(
-                                List.of(), operations.stableOffsets(groupId, member, partitions))));
+        return translate(
+                groupId,
+                () -> false,
+                confirmLeadership()
+                        .thenCompose(confirmed -> submit(epoch -> epoch.readLatest(
+                                "stable-offsets",
+                                groupId,
+                                operations -> operations.stableOffsets(groupId, member, partitions)))));
     }
 
     @Override
@@ -310,7 +329,15 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
 
     @Override
     public CompletableFuture<Void> delete(String groupId) {
-        return write(groupId, "delete", operations -> operations.delete(groupId));
+        var applied = new AtomicBoolean();
+        return translate(
+                groupId,
+                applied::get,
+                submit(epoch -> epoch.write("delete", operations -> {
+                    var result = operations.delete(groupId);
+                    applied.set(true);
+                    return result;
+                })));
     }
 
     /** Returns this node's coordinator epoch. Throws {@link RequestException} if this node is not the coordinator. */
@@ -384,7 +411,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         return translate(
                 groupId,
                 applied::get,
-                submit(epoch -> epoch.write(name, operations -> {
+                submit(epoch -> epoch.write(name, groupId, operations -> {
                     var result = operation.apply(operations);
                     applied.set(!result.records().isEmpty());
                     return result;
@@ -392,7 +419,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     }
 
     private <T> CompletableFuture<T> read(String groupId, String name, BiFunction<GroupOperations, Long, T> operation) {
-        return translate(groupId, () -> false, submit(epoch -> epoch.read(name, operation)));
+        return translate(groupId, () -> false, submit(epoch -> epoch.read(name, groupId, operation)));
     }
 
     /** Moves completion off the coordinator's thread, and translates Kafka's exceptions to {@link RequestException}. */

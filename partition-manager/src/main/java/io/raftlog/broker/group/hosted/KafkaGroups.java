@@ -8,6 +8,7 @@ import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.ArrayList;
@@ -198,7 +199,7 @@ public final class KafkaGroups {
                 .sum();
         withGroupId(
                         request.groupId(),
-                        () -> submit("sync", operations -> {
+                        () -> submit("sync", request.groupId(), operations -> {
                             operations.capacity().requireRoomToGrow(request.groupId(), bytes);
                             return operations.applyKafkaRequest(
                                     request.groupId(),
@@ -207,8 +208,13 @@ public final class KafkaGroups {
                                     library -> library.classicGroupSync(context, request, synced));
                         }))
                 .exceptionally(failure -> {
+                    // As in Kafka, the member must join again, because clients do not expect this error in SyncGroup.
+                    Errors error = error(failure);
                     synced.complete(new SyncGroupResponseData()
-                            .setErrorCode(error(failure).code()));
+                            .setErrorCode((error == Errors.COORDINATOR_LOAD_IN_PROGRESS
+                                            ? Errors.REBALANCE_IN_PROGRESS
+                                            : error)
+                                    .code()));
                     return null;
                 });
         return synced;
@@ -458,6 +464,7 @@ public final class KafkaGroups {
                                         ? CompletableFuture.completedFuture(refused(context, known, error))
                                         : groups.submit(epoch -> epoch.write(
                                                 "commit-in-transaction",
+                                                known.groupId(),
                                                 producer,
                                                 claiming(
                                                         context,
@@ -532,10 +539,10 @@ public final class KafkaGroups {
     }
 
     private CompletableFuture<OffsetFetchResponseGroup> offsets(OffsetFetchRequestGroup request, boolean stable) {
-        return stable
-                ? read("offsets", operations -> operations.fetchOffsets(request, Long.MAX_VALUE))
-                : groups.submit(
-                        epoch -> epoch.read("offsets", (operations, end) -> operations.fetchOffsets(request, end)));
+        return groups.submit(epoch -> stable
+                ? epoch.readLatest(
+                        "offsets", request.groupId(), operations -> operations.fetchOffsets(request, Long.MAX_VALUE))
+                : epoch.read("offsets", request.groupId(), (operations, end) -> operations.fetchOffsets(request, end)));
     }
 
     private static OffsetFetchResponseTopics refused(OffsetFetchRequestTopics topic, Errors error) {
@@ -580,11 +587,8 @@ public final class KafkaGroups {
 
     /** A node that is not the coordinator returns an empty list: clients query all nodes and merge the responses. */
     public CompletableFuture<ListGroupsResponseData> list(ListGroupsRequestData request) {
-        return scan(
-                        "list",
-                        operations -> operations
-                                .library()
-                                .listGroups(request.statesFilter(), request.typesFilter(), Long.MAX_VALUE))
+        return groups.scan(epoch -> epoch.readLatest(
+                        "list", shard -> shard.operations().describer().list(request)))
                 .thenApply(listed -> new ListGroupsResponseData().setGroups(listed))
                 .exceptionally(failure -> {
                     Errors error = error(failure);
@@ -595,7 +599,7 @@ public final class KafkaGroups {
 
     public CompletableFuture<List<DescribeGroupsResponseData.DescribedGroup>> describe(
             RequestContext context, List<String> groupIds) {
-        return scan("describe", operations -> operations.library().describeGroups(context, groupIds, Long.MAX_VALUE))
+        return describeEach(groupIds, (library, ids) -> library.describeGroups(context, ids, Long.MAX_VALUE))
                 .exceptionally(failure -> DescribeGroupsRequest.getErrorDescribedGroupList(groupIds, error(failure)));
     }
 
@@ -621,16 +625,17 @@ public final class KafkaGroups {
             BiFunction<List<String>, Errors, List<T>> refuse) {
         List<String> valid = groupIds.stream().filter(id -> !id.isEmpty()).toList();
         List<T> invalid = refuse.apply(groupIds.stream().filter(String::isEmpty).toList(), Errors.INVALID_GROUP_ID);
-        return scan("describe", operations -> describe.apply(operations.library(), valid))
+        return describeEach(valid, describe)
                 .exceptionally(failure -> refuse.apply(valid, error(failure)))
                 .thenApply(described ->
                         Stream.concat(invalid.stream(), described.stream()).toList());
     }
 
-    public CompletableFuture<DeleteGroupsResponseData> delete(RequestContext context, List<String> groupIds) {
+    public CompletableFuture<DeleteGroupsResponseData> delete(List<String> groupIds) {
         // Remove duplicate ids, because the tombstones of a group cannot be replayed twice.
         List<String> distinct = groupIds.stream().distinct().toList();
-        return submit("delete", operations -> operations.library().deleteGroups(context, distinct))
+        return groups.submit(epoch -> epoch.write(
+                        "delete", operations -> operations.capacity().idle().delete(distinct)))
                 .exceptionally(failure -> DeleteGroupsRequest.getErrorResultCollection(distinct, error(failure)))
                 .thenApply(deleted -> new DeleteGroupsResponseData().setResults(deleted));
     }
@@ -679,7 +684,8 @@ public final class KafkaGroups {
     private <T> CompletableFuture<T> write(String name, String groupId, Trigger trigger, ShardWrite<T> request) {
         return withGroupId(
                 groupId,
-                () -> submit(name, operations -> operations.applyKafkaRequest(groupId, false, trigger, request)));
+                () -> submit(
+                        name, groupId, operations -> operations.applyKafkaRequest(groupId, false, trigger, request)));
     }
 
     private static <T> CompletableFuture<T> withGroupId(String groupId, Supplier<CompletableFuture<T>> operation) {
@@ -689,8 +695,8 @@ public final class KafkaGroups {
     }
 
     private <T> CompletableFuture<T> submit(
-            String name, Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
-        return groups.submit(epoch -> epoch.write(name, operation));
+            String name, String groupId, Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
+        return groups.submit(epoch -> epoch.write(name, groupId, operation));
     }
 
     private <T> CompletableFuture<T> submit(
@@ -698,7 +704,7 @@ public final class KafkaGroups {
             RequestContext context,
             String groupId,
             Function<GroupOperations, CoordinatorResult<T, CoordinatorRecord>> operation) {
-        return submit(name, claiming(context, groupId, operation));
+        return submit(name, groupId, claiming(context, groupId, operation));
     }
 
     /** Returns an operation that first makes the caller the owner of a group that has none. */
@@ -711,15 +717,17 @@ public final class KafkaGroups {
         };
     }
 
-    /** Reads the latest state, and completes once that state is replicated to a majority. */
-    private <T> CompletableFuture<T> read(String name, Function<GroupOperations, T> query) {
-        return submit(name, operations -> new CoordinatorResult<>(new ArrayList<>(), query.apply(operations)));
-    }
-
-    /** Like {@link #read}, for a query whose result may include all groups. */
-    private <T> CompletableFuture<T> scan(String name, Function<GroupOperations, T> query) {
-        return groups.scan(epoch ->
-                epoch.write(name, operations -> new CoordinatorResult<>(new ArrayList<>(), query.apply(operations))));
+    private <T> CompletableFuture<List<T>> describeEach(
+            List<String> groupIds, BiFunction<GroupCoordinatorShard, List<String>, List<T>> describe) {
+        return groups.scan(epoch -> epoch.readLatest(
+                "describe",
+                shard -> groupIds.stream()
+                        .map(id -> shard.query(
+                                id,
+                                PackedGroup::groupRecords,
+                                operations -> describe.apply(operations.library(), List.of(id))))
+                        .flatMap(List::stream)
+                        .toList()));
     }
 
     static Errors error(Throwable failure) {
@@ -729,8 +737,9 @@ public final class KafkaGroups {
     private static ApiError apiError(Throwable failure) {
         Throwable cause = Futures.cause(failure);
         if (cause instanceof RequestException refused) {
+            // After COORDINATOR_LOAD_IN_PROGRESS, clients back off and retry, and keep their connection.
             return new ApiError(
-                    Errors.POLICY_VIOLATION,
+                    refused.code() == ErrorCode.BUSY ? Errors.COORDINATOR_LOAD_IN_PROGRESS : Errors.POLICY_VIOLATION,
                     refused.refusal().message() + "; " + refused.refusal().hint());
         }
         if (cause instanceof RejectedExecutionException) {

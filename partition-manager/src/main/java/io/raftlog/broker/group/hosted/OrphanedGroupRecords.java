@@ -47,6 +47,8 @@ record OrphanedGroupRecords(GroupIndex index, Supplier<MetadataImage> image) {
                 }
             }
         }
+        index.packedGroups(Long.MAX_VALUE)
+                .forEach(group -> group.without(deleted).ifPresent(records::add));
         if (!records.isEmpty()) {
             LOG.info(
                     "deleting {} offsets and notes of deleted topics and groups from the log of consumer groups",
@@ -65,7 +67,7 @@ record OrphanedGroupRecords(GroupIndex index, Supplier<MetadataImage> image) {
         return note.getKindCase() != NoteKey.KindCase.KIND_NOT_SET;
     }
 
-    private static boolean isOf(NoteKey note, Set<UUID> topics) {
+    static boolean isOf(NoteKey note, Set<UUID> topics) {
         return note.getKindCase() == NoteKey.KindCase.TOPIC_ID && topics.contains(ByteStrings.uuid(note.getTopicId()));
     }
 }

@@ -39,6 +39,9 @@ final class RebalanceHistory {
     /** How many rebalances of a group are kept. */
     static final int MAX_ENTRIES = 64;
 
+    /** How many are kept while heap is scarce. A full history takes more than ten times as much as its group. */
+    private static final int MIN_ENTRIES = 4;
+
     /** The prefix of the {@link RebalanceCause} names. It is left out when a cause is stored in a {@link GroupNote}. */
     private static final String CAUSE_PREFIX = "REBALANCE_CAUSE_";
 
@@ -62,8 +65,7 @@ final class RebalanceHistory {
 
     /** Adds a history entry to the result if the result starts a rebalance or sets a new target assignment. */
     <T> CoordinatorResult<T, CoordinatorRecord> note(CoordinatorResult<T, CoordinatorRecord> result, Trigger trigger) {
-        // Update the index here, because the result of every request and every timer passes through this method.
-        index.observe(result);
+
         Map<NoteKey, RebalanceNote> notes = new LinkedHashMap<>();
         Map<String, Integer> moved = new LinkedHashMap<>();
         for (CoordinatorRecord record : result.records()) {
@@ -150,6 +152,17 @@ final class RebalanceHistory {
                 .map(note -> new CoordinatorResult<Void, CoordinatorRecord>(
                         List.of(GroupNote.record(slot(groupId, epoch), note))))
                 .orElseGet(() -> new CoordinatorResult<>(List.of()));
+    }
+
+    /** Returns the tombstones that leave each group only its latest rebalances. */
+    static List<CoordinatorRecord> trim(GroupIndex index) {
+        return index.groupsWithNotes().stream()
+                .flatMap(groupId -> index.notes(groupId).keySet().stream())
+                .filter(key -> key.hasRebalanceSlot()
+                        && Math.floorMod(index.epoch(key.getGroupId()) - key.getRebalanceSlot(), MAX_ENTRIES)
+                                >= MIN_ENTRIES)
+                .map(GroupNote::tombstone)
+                .toList();
     }
 
     /** The rebalances of a group, newest first. */

@@ -150,6 +150,10 @@ final class RecordCosts {
                                     + key.topic().length()
                                     + offset.metadata().length());
         } else if (GroupNote.is(record)) {
+            NoteKey key = GroupNote.keyOf(record);
+            if (key.hasPacked()) {
+                return new PackedGroup(key.getGroupId(), ((GroupNote) value).bytes()).chargedBytes();
+            }
             return RECORD_BYTES
                     + (long) COPIES * (((GroupNote) record.key()).bytes().length + ((GroupNote) value).bytes().length);
         }

@@ -143,7 +143,7 @@ final class GroupRequests {
                 denied.add(new DeletableGroupResult().setGroupId(id).setErrorCode(error.code()));
             }
         }
-        return groups.delete(context, allowed).thenApply(response -> {
+        return groups.delete(allowed).thenApply(response -> {
             response.results().addAll(denied);
             return response;
         });

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that reaching a limit evicts only those groups that Kafka would have expired. */
+/** Tests that a scarce limit evicts only those groups that Kafka would have expired. */
 class GroupEvictionTest extends KafkaGroupRequests {
     private static final int PLENTY = 1_000;
     private static final long RETENTION_MS = SimulatedGroups.RETENTION.toMillis();
@@ -30,11 +30,11 @@ class GroupEvictionTest extends KafkaGroupRequests {
         groups.advance(RETENTION_MS - 4);
         assertThat(commits("new")).isFalse();
 
-        groups.advance(4);
         failOver();
-        assertThat(ids()).contains("a", "b", "c");
-        assertThat(commits("new")).isTrue();
+        groups.advance(1);
+        assertThat(commits("new")).isFalse();
 
+        assertThat(commits("new")).as("the retry").isTrue();
         assertThat(ids()).containsExactly("a", "c", "new");
     }
 
@@ -53,7 +53,7 @@ class GroupEvictionTest extends KafkaGroupRequests {
     void theRetentionBeginsWhenTheLastMemberIsGone() {
         limit(1, PLENTY);
         assertThat(commits(GROUP)).isTrue();
-        groups.advance(RETENTION_MS);
+        groups.advance(RETENTION_MS - 1);
         groups.await(groups.heartbeat(new UUID(7, 7), GroupCoordinator.JOIN_EPOCH, Set.of()));
 
         assertKeptForTheRetentionAfterItsMemberExpires();
@@ -63,7 +63,7 @@ class GroupEvictionTest extends KafkaGroupRequests {
     void theRetentionBeginsWhenTheLastClassicMemberIsGone() {
         limit(1, PLENTY);
         assertThat(commits(GROUP)).isTrue();
-        groups.advance(RETENTION_MS);
+        groups.advance(RETENTION_MS - 1);
         assertThat(join(GROUP)).isEqualTo(Errors.NONE);
 
         assertKeptForTheRetentionAfterItsMemberExpires();
@@ -75,7 +75,7 @@ class GroupEvictionTest extends KafkaGroupRequests {
         groups.settle();
         groups.advance(RETENTION_MS - 1);
         assertThat(commits("new")).isFalse();
-        groups.advance(1);
+        groups.advance(IdleGroups.PASS_INTERVAL_MS);
         assertThat(commits("new")).isTrue();
     }
 
@@ -83,9 +83,9 @@ class GroupEvictionTest extends KafkaGroupRequests {
     void aGroupWithOffsetsInAnOpenTransactionStays() {
         limit(1, PLENTY);
         assertThat(commits(GROUP)).isTrue();
-        groups.advance(RETENTION_MS);
         beginTransaction(7);
         assertThat(commitInTransaction(7, 700)).isEqualTo(Errors.NONE);
+        groups.advance(RETENTION_MS);
 
         assertThat(commits("new")).isFalse();
 

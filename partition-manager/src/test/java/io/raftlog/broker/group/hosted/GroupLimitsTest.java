@@ -55,6 +55,8 @@ class GroupLimitsTest {
     void anOffsetBeyondTheLimitIsRefusedAndExistingOnesAdvance() {
         SimulatedGroups groups = new SimulatedGroups(PARTITIONS, new GroupLimits(PLENTY, PLENTY, 3));
         committed(groups, "a", 1, 0, 1);
+        // The second commit unpacks the group, whose offsets then count in full for a while.
+        groups.advance(IdleGroups.PASS_INTERVAL_MS);
 
         for (int epoch = 0; epoch < 2; epoch++) {
             Map<PartitionId, Refusal> refused = groups.await(commit(groups, "a", 2 + epoch, 0, 1, 2, 3));
@@ -64,6 +66,7 @@ class GroupLimitsTest {
             assertThat(offsets(groups, "a")).isEqualTo(Map.of(0, 2L + epoch, 1, 2L + epoch, 2, 2L + epoch));
             groups.failOver(PLENTY, true);
             groups.settle();
+            groups.advance(IdleGroups.PASS_INTERVAL_MS);
         }
 
         groups.await(groups.coordinator().delete("a"));
@@ -136,7 +139,8 @@ class GroupLimitsTest {
     }
 
     private static void assertRefused(Refusal refusal, String group, String limit, String key) {
-        assertThat(refusal.code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
+        assertThat(refusal.code())
+                .isEqualTo(key.equals("group.max.members") ? ErrorCode.LIMIT_EXCEEDED : ErrorCode.BUSY);
         assertThat(refusal.message()).contains(group, limit);
         assertThat(refusal.hint()).contains(key, "raftlog group ");
     }

@@ -85,9 +85,12 @@ class GroupMemoryTest extends KafkaGroupRequests {
             groups.advance(1_000);
         }
 
+        groups.advance(IdleGroups.PASS_INTERVAL_MS);
+        long bytes = groups.usage().groupBytes();
+
         failOver();
 
-        assertThat(grows(Growth.GROUP_ID, accepted)).isFalse();
+        assertThat(groups.usage().groupBytes()).isEqualTo(bytes).isGreaterThan(LIMIT * 9 / 10);
     }
 
     @Test
@@ -203,7 +206,7 @@ class GroupMemoryTest extends KafkaGroupRequests {
                                 .setMemberId(number + LONG)
                                 .setRackId(LONG.repeat(9))
                                 .setSubscribedTopicNames(List.of()))
-                        != Errors.POLICY_VIOLATION;
+                        != Errors.COORDINATOR_LOAD_IN_PROGRESS;
         };
     }
 
@@ -238,6 +241,6 @@ class GroupMemoryTest extends KafkaGroupRequests {
                         .setMetadata(metadata.getBytes(StandardCharsets.UTF_8)));
         var joined = kafka.join(context(ApiKeys.JOIN_GROUP, version), request);
         groups.settle();
-        return !joined.isDone() || joined.join().errorCode() != Errors.POLICY_VIOLATION.code();
+        return !joined.isDone() || joined.join().errorCode() != Errors.COORDINATOR_LOAD_IN_PROGRESS.code();
     }
 }

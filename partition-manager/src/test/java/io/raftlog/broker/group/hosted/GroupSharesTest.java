@@ -105,7 +105,7 @@ class GroupSharesTest extends KafkaGroupRequests {
 
         Refusal refusal = groups.awaitRefusal(commit("more", FLOODER)).orElseThrow();
 
-        assertThat(refusal.code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
+        assertThat(refusal.code()).isEqualTo(ErrorCode.BUSY);
         assertThat(refusal.message())
                 .contains("owner's share", "group.max.groups")
                 .doesNotContain("flooder");
@@ -152,7 +152,7 @@ class GroupSharesTest extends KafkaGroupRequests {
                 .toList();
 
         assertThat(groups.awaitError(groups.coordinator().reset(GROUP, all, List.of(), FLOODER)))
-                .contains(ErrorCode.LIMIT_EXCEEDED);
+                .contains(ErrorCode.BUSY);
     }
 
     @ParameterizedTest
@@ -168,7 +168,8 @@ class GroupSharesTest extends KafkaGroupRequests {
         groups.advance(1_000); // A count of the owners is reused for a second.
 
         assertThat(accepted).isEqualTo(30);
-        assertThat(fill(Flood.SDK_COMMIT, SHOP)).isEqualTo(commits ? 7 : 30);
+        // Committed offsets are packed, and then count as one.
+        assertThat(fill(Flood.SDK_COMMIT, SHOP)).isEqualTo(commits ? 29 : 30);
     }
 
     @Test

@@ -126,7 +126,7 @@ class HostileGroupRequestsProperties {
                     this::changeTopic,
                     () -> groups.advance(600),
                     () -> groups.advance(mostly(600, 11_000, 70_000)),
-                    () -> send(kafka.delete(latest(ApiKeys.DELETE_GROUPS), List.of(GROUP))),
+                    () -> send(kafka.delete(List.of(GROUP))),
                     this::failOver);
             for (int step = 0; step < STEPS; step++) {
                 anyOf(oneIn(3) ? others : anyOf(protocols)).run();

@@ -78,9 +78,9 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         assertThat(join("classic")).isEqualTo(Errors.NONE);
         assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 0)).isEqualTo(Errors.NONE);
 
-        assertThat(join("third")).isEqualTo(Errors.POLICY_VIOLATION);
+        assertThat(join("third")).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
         assertThat(join("classic")).isEqualTo(Errors.NONE);
-        assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 1)).isEqualTo(Errors.POLICY_VIOLATION);
+        assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 1)).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
         assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 0)).isEqualTo(Errors.NONE);
     }
 
@@ -99,7 +99,7 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         assertThat(commit(BY_NAME, TOPIC, Uuid.ZERO_UUID, 1)).isEqualTo(Errors.NONE);
         beginTransaction(PRODUCER);
 
-        assertThat(commitInTransaction(PRODUCER, 700)).isEqualTo(Errors.POLICY_VIOLATION);
+        assertThat(commitInTransaction(PRODUCER, 700)).isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
     }
 
     @Test

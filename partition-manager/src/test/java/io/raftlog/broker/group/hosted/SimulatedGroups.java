@@ -87,6 +87,10 @@ final class SimulatedGroups {
     }
 
     SimulatedGroups(int partitions, GroupLimits limits) {
+        this(partitions, limits, RETENTION);
+    }
+
+    SimulatedGroups(int partitions, GroupLimits limits, Duration retention) {
         topicId = log.createTopic(TOPIC, partitions).topicId();
         for (int i = 0; i < 2; i++) {
             nodes.add(new HostedGroups(
@@ -94,7 +98,7 @@ final class SimulatedGroups {
                             Duration.ofMillis(HEARTBEAT_MS),
                             Duration.ofMillis(SESSION_MS),
                             limits,
-                            RETENTION,
+                            retention,
                             Map.of("group.initial.rebalance.delay.ms", 500)),
                     USERS_HAVE_SHARES,
                     log.images,
@@ -247,6 +251,12 @@ final class SimulatedGroups {
     /** The committed offsets, as a working coordinator returns them. */
     GroupOffsets offsets() {
         return await(coordinator().offsets(GROUP, Optional.empty()));
+    }
+
+    HostedGroups.Usage usage() {
+        return await(coordinator()
+                .submit(epoch -> epoch.read(
+                        "usage", (operations, end) -> operations.capacity().usage())));
     }
 
     Optional<GroupInfo> describe() {
