@@ -38,6 +38,7 @@ import io.raftlog.protocol.v1.ResetOffsetsResponse;
 import io.raftlog.protocol.v1.UndoResetRequest;
 import io.raftlog.protocol.v1.UndoResetResponse;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -208,6 +209,11 @@ public final class GroupHandler {
 
     public CompletableFuture<GetGroupLagResponse> lag(GetGroupLagRequest request, CallerView view) {
         return mapLags(request, view, CompletableFuture::completedFuture)
+                .thenApply(all -> request.getGroupIdsCount() > 0
+                        ? all
+                        : all.stream()
+                                .sorted(Comparator.comparing(GroupLag::getGroupId))
+                                .toList())
                 .thenApply(all ->
                         GetGroupLagResponse.newBuilder().addAllGroups(all).build());
     }
@@ -224,11 +230,13 @@ public final class GroupHandler {
                 ? CompletableFuture.completedFuture(
                         request.getGroupIdsList().stream().distinct().toList())
                 : list().thenApply(all -> all.getGroupsList().stream()
+                        // If the query reaches its limit, only the longest idle groups go without a lag.
+                        .sorted(Comparator.comparingLong(ListedGroup::getIdleMs))
                         .map(ListedGroup::getGroupId)
                         .filter(view::showsGroup)
                         .toList());
         var query = new GroupLagQuery(
-                coordinator, metadata, leaders, estimator, request.getGroupIdsCount() == 0, maxLagRows);
+                coordinator, metadata, leaders, estimator, request.getGroupIdsCount() != 1, maxLagRows);
         return groupIds.thenCompose(ids -> Futures.inBatches(
                 ids,
                 MAX_GROUPS_IN_FLIGHT,

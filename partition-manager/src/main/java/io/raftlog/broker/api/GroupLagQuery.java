@@ -52,12 +52,12 @@ final class GroupLagQuery {
     private final MetadataAccess metadata;
     private final LeaderQueries leaders;
     private final CatchUpEstimator estimator;
-    private final boolean allGroups;
+    private final boolean manyGroups;
     private final long maxRows;
     private final AtomicLong rows = new AtomicLong();
 
     /**
-     * @param allGroups whether the request covers all groups instead of naming some
+     * @param manyGroups whether the request may cover more than one group
      * @param maxRows limits the partitions and members that the request visits, because a small request can cover many
      */
     GroupLagQuery(
@@ -65,13 +65,13 @@ final class GroupLagQuery {
             MetadataAccess metadata,
             LeaderQueries leaders,
             CatchUpEstimator estimator,
-            boolean allGroups,
+            boolean manyGroups,
             long maxRows) {
         this.groups = coordinator.reader();
         this.metadata = metadata;
         this.leaders = new MemoizedLeaderQueries(leaders);
         this.estimator = estimator;
-        this.allGroups = allGroups;
+        this.manyGroups = manyGroups;
         this.maxRows = maxRows;
     }
 
@@ -176,7 +176,7 @@ final class GroupLagQuery {
                 .setState(group.getState())
                 .setMembers(group.getMembersCount());
         // The estimator holds few groups. Thousands of idle ones would evict the samples of those that are running.
-        boolean sampled = !allGroups || group.getMembersCount() > 0;
+        boolean sampled = !manyGroups || group.getMembersCount() > 0;
         if (sampled && lag.getRecords() != UNKNOWN) {
             long processed =
                     partitions.stream().mapToLong(PartitionLag::getEndOffset).sum() - lag.getRecords();

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.raftlog.broker.metrics.GroupReport.Epoch;
 import io.raftlog.broker.metrics.GroupReport.TopicLag;
+import io.raftlog.budget.HeapShare;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.nio.charset.StandardCharsets;
@@ -25,11 +26,11 @@ import java.util.stream.Collectors;
  * <p>Confined to one scrape at a time.
  */
 final class GroupMeters {
-    /**
-     * Limits the number of time series. At most this many lags are reported: the largest ones. Rebalances are reported
-     * for at most this many groups: those that rebalanced most recently.
-     */
-    private static final int MAX_SERIES = 1_000;
+    /** Rebalances are reported for at most this many groups: those that rebalanced most recently. */
+    private static final int MAX_COUNTED_GROUPS = 1_000;
+
+    /** A lag has up to three time series, which take about 2 KiB. They may fill a quarter of the share. */
+    private static final long MAX_LAGS = HeapShare.BASE.bytes() / 4 / (2 << 10);
 
     private static final int LABEL_PREFIX_LENGTH = 200;
 
@@ -49,15 +50,23 @@ final class GroupMeters {
         this.registry = registry;
     }
 
+    /** @param groups in the order of their importance, because the lags beyond a limit are left out */
     void update(List<GroupReport> groups) {
         List<TopicLag> lags = groups.stream()
                 .flatMap(group -> group.lags().stream())
-                .sorted(Comparator.comparingLong(TopicLag::records).reversed())
-                .limit(MAX_SERIES)
+                .limit(MAX_LAGS)
                 .toList();
         gauges.set(
+                "raftlog.group.active",
+                "1 if a group has members, or has committed in the last five minutes",
+                groups.stream()
+                        .filter(group -> !group.lags().isEmpty())
+                        .limit(MAX_LAGS)
+                        .collect(Collectors.toMap(
+                                group -> Tags.of("group", label(group.groupId())), group -> group.active() ? 1 : 0)));
+        gauges.set(
                 "raftlog.group.lag.records",
-                "Consumer group lag in records; only the 1,000 largest lags are reported",
+                "Consumer group lag in records",
                 lags.stream()
                         .filter(lag -> lag.records() >= 0)
                         .collect(Collectors.toMap(GroupMeters::tags, TopicLag::records)));
@@ -93,7 +102,7 @@ final class GroupMeters {
                 .sorted(Comparator.comparingLong(
                                 (GroupReport group) -> group.rebalances().get(0).atMs())
                         .reversed())
-                .limit(MAX_SERIES)
+                .limit(MAX_COUNTED_GROUPS)
                 .toList();
         for (GroupReport group : latest) {
             String id = group.groupId();

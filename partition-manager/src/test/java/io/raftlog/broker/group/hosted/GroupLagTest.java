@@ -13,17 +13,19 @@ import io.raftlog.protocol.v1.GetGroupLagResponse;
 import io.raftlog.protocol.v1.GroupLag;
 import io.raftlog.protocol.v1.PartitionLag;
 import io.raftlog.protocol.v1.TopicLag;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the lag of a group is never underreported. Each of the three partitions has the records 10 to 19. */
-class GroupLagTest {
+public class GroupLagTest {
     private static final UUID MEMBER = new UUID(5, 1);
 
     private final SimulatedGroups groups = new SimulatedGroups(3);
@@ -137,6 +139,17 @@ class GroupLagTest {
         var lags = former.lag(GetGroupLagRequest.newBuilder().addGroupIds(GROUP).build(), CallerView.UNRESTRICTED);
 
         assertThat(groups.await(lags).getGroups(0).getError().getCode()).isEqualTo(ErrorCode.NOT_COORDINATOR.id());
+    }
+
+    /** Runs a query beside 1,100 abandoned groups, one group with a member, and one that commits without members. */
+    public static <T> T amongAbandonedGroups(Function<GroupHandler, CompletableFuture<T>> query) {
+        var test = new GroupLagTest();
+        SimulatedGroups groups = test.groups;
+        IntStream.range(0, 1_100).forEach(i -> groups.await(groups.commit("a" + i, List.of(groups.offset(0, 10)))));
+        groups.advance(Duration.ofMinutes(6).toMillis());
+        groups.await(groups.commit("without-members", List.of(groups.offset(0, 19))));
+        test.join();
+        return groups.await(query.apply(groups.handler(test.logs)));
     }
 
     private List<GroupLag> allByTopic() {

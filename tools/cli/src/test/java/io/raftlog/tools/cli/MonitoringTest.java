@@ -81,6 +81,7 @@ class MonitoringTest {
             "disk_free_bytes",
             "disk_free_min_bytes",
             "topic_size_bytes",
+            "group_active",
             "group_lag_records",
             "group_lag_seconds",
             "group_rebalances_total");

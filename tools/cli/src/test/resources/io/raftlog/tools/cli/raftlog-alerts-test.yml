@@ -8,6 +8,11 @@ tests:
   - {series: 'raftlog_partitions_without_leader{cluster="prod",node="2"}', values: '0x8 3 0x20'}
   - {series: 'raftlog_partitions_replica_missing{cluster="prod",node="2"}', values: '0x8 3x60'}
   - {series: 'raftlog_group_lag_seconds{group="ledger",topic="payments",node="2"}', values: '0x8 0+15x200'}
+  - {series: 'raftlog_group_active{group="ledger",node="2"}', values: '1x208'}
+  - {series: 'raftlog_group_lag_seconds{group="once",topic="payments",node="2"}', values: '0+15x400'}
+  - {series: 'raftlog_group_active{group="once",node="2"}', values: '1x24 0x376'}
+  - {series: 'raftlog_group_lag_seconds{group="crashed",topic="payments",node="2"}', values: '0x299 0+15x100'}
+  - {series: 'raftlog_group_active{group="crashed",node="2"}', values: '1x320 0x80'}
   - {series: 'raftlog_metadata_leader{cluster="prod",node="1"}', values: '1x8 0x20'}
   - {series: 'raftlog_metadata_leader{cluster="prod",node="2"}', values: '0x9 1x20'}
   - {series: 'raftlog_budget_limit_bytes{budget="requests",node="2"}', values: '100x80'}
@@ -34,6 +39,9 @@ tests:
   - eval_time: 20m
     alertname: RaftlogGroupFallsBehind
     exp_alerts: [{exp_labels: {severity: warning, group: ledger, topic: payments, node: "2"}, exp_annotations: {summary: "ledger is 1065 s behind on payments, and the lag grows", run: "raftlog group describe ledger"}}]
+  - eval_time: 95m
+    alertname: RaftlogGroupFallsBehind
+    exp_alerts: [{exp_labels: {severity: warning, group: crashed, topic: payments, node: "2"}, exp_annotations: {summary: "crashed is 1200 s behind on payments, and the lag grows", run: "raftlog group describe crashed"}}]
   - {eval_time: 10m, alertname: RaftlogHeapShareFull}
   - eval_time: 15m
     alertname: RaftlogHeapShareFull
