@@ -79,7 +79,6 @@
     <dependency>
       <groupId>org.apache.avro</groupId>
       <artifactId>avro</artifactId>
-      <version>1.12.2</version>
       <scope>test</scope>
     </dependency>
     <dependency>
