@@ -33,7 +33,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
      * The format version of the data directory. Other versions are rejected, because replaying their Raft logs could
      * give a different state.
      */
-    static final int FORMAT = 1;
+    static final int FORMAT = 2;
 
     static final String FILE = "node.identity";
 
@@ -73,15 +73,16 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
 
     private static NodeIdentity read(Path file, Properties properties) throws NodeStartException {
         try {
-            if (properties.containsKey("format")) {
+            int format =
+                    properties.containsKey("format") ? 0 : Integer.parseInt(required(properties, "format.version"));
+            if (format < FORMAT) {
                 throw wrongDirectory(
                         file
                                 + " was written by a development build of raftlog, in formats that this version cannot read",
                         "run `raftlog backup` with the version that wrote it, then `raftlog restore` into a new"
                                 + " cluster; `raftlog local destroy` discards a local cluster");
             }
-            int format = Integer.parseInt(required(properties, "format.version"));
-            if (format != FORMAT) {
+            if (format > FORMAT) {
                 throw wrongDirectory(
                         file + " has format " + format + ", this version of raftlog understands " + FORMAT,
                         "run the version that wrote it, or a later one");

@@ -71,22 +71,24 @@ class DataDirectoryTest {
     void aDirectoryOfANewerFormatIsRefused() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format.version=1", "format.version=2"));
+        Files.writeString(identity, Files.readString(identity).replace("format.version=2", "format.version=3"));
 
         assertThat(refusal(Map.of()).message())
                 .contains(identity.toString())
-                .contains("format 2")
-                .contains("understands 1");
+                .contains("format 3")
+                .contains("understands 2");
     }
 
-    @Test
-    void aDirectoryOfAnEarlierFormatIsRefusedAndLeftUnchanged() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"format=1", "format.version=1"})
+    void aDirectoryOfAnEarlierFormatIsRefusedAndLeftUnchanged(String format) throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format.version=1", "format=1"));
+        Files.writeString(
+                identity, Files.readString(identity).replace("format.version=" + NodeIdentity.FORMAT, format));
 
         assertThat(refusal(Map.of()).toString()).contains("development build", "raftlog backup", "raftlog restore");
-        assertThat(identity).content().contains("format=1");
+        assertThat(identity).content().contains(format);
     }
 
     @Test
@@ -94,7 +96,7 @@ class DataDirectoryTest {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
 
-        Files.writeString(identity, "format.version=1\n");
+        Files.writeString(identity, "format.version=2\n");
         assertThat(refusal(Map.of()).message()).contains("damaged");
 
         Files.delete(identity);
