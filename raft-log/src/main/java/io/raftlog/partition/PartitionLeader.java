@@ -197,8 +197,11 @@ final class PartitionLeader {
                 && (producer == null || producer.growsBy(batch))) {
             Optional<Refusal> throttled = limits.producers().tryAcquire(owner, producer == null);
             if (throttled.isPresent()) {
-                // The producer must not resume with a later batch, which would overtake this one.
-                unknown.refused(batch);
+                // The producer must not resume with a later batch, which would overtake this one. A producer
+                // with a known sequence must not resume at all, or its batch would pass for a retry of its first.
+                if (batch.baseSequence() == 0) {
+                    unknown.refused(batch);
+                }
                 return new Admission.Refused(throttled.get());
             }
         }

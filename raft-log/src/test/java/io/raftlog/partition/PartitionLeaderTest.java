@@ -274,6 +274,23 @@ class PartitionLeaderTest {
     }
 
     @Test
+    void aThrottledBatchOfAKnownProducerIsNotTakenForItsFirst() {
+        assertThat(code(append(Batches.of(9, 1, "second")))).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
+        append(Batches.of(9, 0, "first"));
+        applyNext();
+        throttle = (owner, isNew) -> Optional.of(Refusal.of(ErrorCode.BUSY, "throttled"));
+        append(Batches.of(9, 1, "second"));
+        leader.allowResumption(9); // The first refusal has waited for its quorum until now.
+        throttle = ProducerThrottle.NONE;
+
+        var retry = append(Batches.of(9, 1, "second"));
+
+        assertThat(retry).isNotDone();
+        applyNext();
+        assertThat(retry).isCompletedWithValue(appended(1));
+    }
+
+    @Test
     void aLaterBatchDoesNotOvertakeAThrottledOne() {
         throttle = (owner, isNew) -> Optional.of(Refusal.of(ErrorCode.BUSY, "throttled"));
         append(Batches.of(9, 0, "first"));
