@@ -243,7 +243,7 @@ public final class Backup {
      * A topic's own settings, and those that it inherits from the cluster's defaults. Without these, a topic that kept
      * its records for ever would lose them to the retention of the cluster that restores it.
      */
-    private static Map<String, String> configsOf(io.raftlog.client.admin.Topic topic) {
+    static Map<String, String> configsOf(io.raftlog.client.admin.Topic topic) {
         Map<String, String> inherited = new HashMap<>(topic.effectiveConfigs());
         TopicConfigs.effective(Map.of(), topic.replicationFactor(), Map.of()).forEach(inherited::remove);
         inherited.remove("segment.bytes"); // Its default is a setting of the nodes.

@@ -189,11 +189,20 @@ public final class Restore {
             throws Exception {
         var created = refusals.attempt(
                 "topic " + topic.name(),
-                () -> Workers.await(client.admin().createTopic(newTopic(topic, replicas), mode)));
+                () -> Workers.await(
+                        client.admin().createTopic(withoutClusterDefaults(newTopic(topic, replicas)), mode)));
         if (created.isEmpty()) {
             refusals.advise("--rename OLD=NEW gives a topic another name, --config KEY=VALUE another setting");
         }
         return created;
+    }
+
+    /** Overrides this cluster's defaults with the values that the topic had. They could delete or compact its records. */
+    private NewTopic withoutClusterDefaults(NewTopic topic) throws Exception {
+        var planned = Workers.await(client.admin().createTopic(topic, ChangeMode.DRY_RUN));
+        Map<String, String> builtIn = TopicConfigs.effective(Map.of(), planned.replicationFactor(), Map.of());
+        builtIn.keySet().retainAll(Backup.configsOf(planned).keySet());
+        return topic.withConfigs(TopicConfigs.inherit(topic.configs(), builtIn));
     }
 
     private static int oddAtMost(int count) {

@@ -150,9 +150,14 @@ class BackupCommandsTest {
         }
         run("topic", "delete", "heirs", "--yes");
 
-        run("restore", "heirs", "--apply");
+        try {
+            run("topic", "defaults", "-c", "cleanup.policy=compact");
+            run("restore", "heirs", "--apply");
+        } finally {
+            run("topic", "defaults", "--unset", "cleanup.policy");
+        }
 
-        assertThat(run("topic", "describe", "heirs")).contains("retention.ms=-1");
+        assertThat(run("topic", "describe", "heirs")).contains("retention.ms=-1", "cleanup.policy=delete");
     }
 
     @Test
