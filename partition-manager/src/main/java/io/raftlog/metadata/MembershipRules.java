@@ -205,6 +205,15 @@ final class MembershipRules {
                             + " replaced",
                     "see the progress: raftlog partition list");
         }
+        if (inProgress.isResize()
+                && inProgress.incoming().isEmpty()
+                && inProgress.phase() != Reassignment.Phase.QUEUED) {
+            // A leader that has not seen the cancellation could drop the voters after the revert was reported as done.
+            return refuse(
+                    ErrorCode.CHANGE_IN_PROGRESS,
+                    draft.before().nameOf(partition) + " is already dropping its replicas",
+                    "raise the replication factor afterwards; if a remaining node is lost: raftlog node drain NODE");
+        }
         if (!inProgress.isResize()) {
             int outgoing = inProgress.outgoing().get(0);
             // A repair may be stuck on its receiver. After the cancellation the planner chooses again.

@@ -95,6 +95,19 @@ class ReplicationFactorTest {
     }
 
     @Test
+    void aReductionCanBeCancelledOnlyUntilItBegins() {
+        PartitionId id = cluster.create(List.of(List.of(1, 2, 3))).partitionId(0);
+        resize(id, 2);
+        assertThat(new MetadataState(cluster.image()).apply(Commands.cancelMove(id)))
+                .isInstanceOf(MetadataReply.Done.class);
+
+        cluster.plan(PlanInputs.NONE);
+
+        assertThat(new MetadataState(cluster.image()).apply(Commands.cancelMove(id)))
+                .isInstanceOf(MetadataReply.Refused.class);
+    }
+
+    @Test
     void aDroppedReplicaIsDeletedBeforeItIsCopiedAgain() {
         PartitionId id = cluster.create(List.of(List.of(1, 2, 3))).partitionId(0);
         resize(id, 1);

@@ -197,7 +197,7 @@ public final class TopicCommand {
         @Option(
                 names = {"-r", "--replicas", "--replication-factor"},
                 paramLabel = "COUNT",
-                description = "The new replication factor: 1, 3 or 5. The topic stays available.")
+                description = "The new replication factor: 1, 3 or 5. Clients can keep running.")
         @Nullable
         Integer replicas;
 
