@@ -44,6 +44,7 @@ public final class IneffectiveAcls {
     /** @param isStoredUser whether a user of this name exists; it logs in under that name, however odd */
     public Optional<Refusal> check(Acl acl, Predicate<String> isStoredUser) {
         return checkPrincipal(acl.principal(), isStoredUser)
+                .or(() -> checkDenial(acl, isStoredUser))
                 .or(() -> checkHost(acl.host()))
                 .or(() -> checkResource(acl));
     }
@@ -89,6 +90,20 @@ public final class IneffectiveAcls {
                 "use the name that raftlog whoami shows, or first set "
                         + (hasClientCa ? "ssl.principal.mapping.rules" : "tls.client.ca")
                         + "; if the name is right, first run: raftlog user create NAME, and raftlog user alter NAME --external true");
+    }
+
+    /** The cluster's CA gives a stored user the subject {@code CN=NAME}, but that certificate logs in as {@code NAME}. */
+    private static Optional<Refusal> checkDenial(Acl acl, Predicate<String> isStoredUser) {
+        String name = Acl.shortName(acl.principal());
+        Matcher subject = COMMON_NAME_ONLY.matcher(name);
+        if (!acl.denies() || !subject.matches() || isStoredUser.test(name) || !isStoredUser.test(subject.group(1))) {
+            return Optional.empty();
+        }
+        return refuse(
+                "the cluster's own certificate with the subject " + quoted(name) + " logs in as "
+                        + quoted(subject.group(1)),
+                "deny that user; if you mean another CA's certificate, first run: raftlog user create SUBJECT,"
+                        + " and raftlog user alter SUBJECT --external true");
     }
 
     private static Optional<Refusal> checkHost(String host) {

@@ -56,6 +56,18 @@ class IneffectiveAclsTest {
     }
 
     @Test
+    void withAClientCaADenialOfTheSubjectOfAStoredUsersCertificateIsRefused() {
+        var withClientCa = new IneffectiveAcls(true, Optional::of);
+        Acl allow = Acl.allow("CN=app", Acl.Operation.WRITE, Acl.ResourceType.TOPIC, "a", Acl.PatternType.LITERAL);
+        Acl deny = denial("User:CN=app", "*", "write topic a");
+
+        assertThat(withClientCa.check(deny, "app"::equals).map(Refusal::message))
+                .hasValueSatisfying(message -> assertThat(message).endsWith("logs in as \"app\""));
+        assertThat(withClientCa.check(deny, "other"::equals)).isEmpty();
+        assertThat(withClientCa.check(allow, "app"::equals)).isEmpty();
+    }
+
+    @Test
     void everyPermissionOfARequestCanBeGranted() {
         Map.of(
                         "cluster",
@@ -72,16 +84,18 @@ class IneffectiveAclsTest {
     }
 
     private Optional<Refusal> check(String principal, String host, String rule) {
+        return withoutClientCa.check(denial(principal, host, rule), "CN=stored"::equals);
+    }
+
+    private static Acl denial(String principal, String host, String rule) {
         Acl acl = Acls.of(rule);
-        return withoutClientCa.check(
-                new Acl(
-                        principal,
-                        host,
-                        acl.operation(),
-                        Acl.PermissionType.DENY,
-                        acl.resourceType(),
-                        acl.resourceName(),
-                        acl.patternType()),
-                "CN=stored"::equals);
+        return new Acl(
+                principal,
+                host,
+                acl.operation(),
+                Acl.PermissionType.DENY,
+                acl.resourceType(),
+                acl.resourceName(),
+                acl.patternType());
     }
 }
