@@ -31,7 +31,10 @@ final class TrustedCas {
     /** @param crls trusted like the CAs beside them. An outdated one still applies, and does not shut out everybody */
     TrustedCas(List<X509Certificate> certificates, List<X509CRL> crls) {
         this.crls = List.copyOf(crls);
-        this.validator = certificates.isEmpty() ? null : validator(certificates);
+        // A chain may omit an intermediate CA that is a trust anchor, so a revoked CA must not become one.
+        List<X509Certificate> anchors =
+                certificates.stream().filter(ca -> !isRevoked(ca, crls)).toList();
+        this.validator = anchors.isEmpty() ? null : validator(anchors);
     }
 
     private static X509TrustManager validator(List<X509Certificate> certificates) {
@@ -61,10 +64,14 @@ final class TrustedCas {
 
     private void requireUnrevoked(List<X509Certificate> chain) throws CertificateException {
         for (X509Certificate certificate : chain) {
-            if (crls.stream().anyMatch(crl -> crl.isRevoked(certificate))) {
+            if (isRevoked(certificate, crls)) {
                 throw new CertificateException("a CRL revokes " + certificate.getSubjectX500Principal());
             }
         }
+    }
+
+    private static boolean isRevoked(X509Certificate certificate, List<X509CRL> crls) {
+        return crls.stream().anyMatch(crl -> crl.isRevoked(certificate));
     }
 
     private X509TrustManager validator() throws CertificateException {

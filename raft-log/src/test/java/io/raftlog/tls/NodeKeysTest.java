@@ -104,6 +104,25 @@ class NodeKeysTest {
     }
 
     @Test
+    void aRevokedIntermediateCaInTheFileCertifiesNobody() throws Exception {
+        var root = new TestCa();
+        var intermediate = new TestCa(root);
+        Path ca = Files.writeString(
+                folder.resolve("ca.pem"),
+                intermediate.key().chainPem() + root.key().chainPem());
+        NodeKeys keys = keys(new TlsFiles(
+                Optional.of(write(authority)), Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(ca)));
+        NodeKeys.Trust connection = keys.trust(intermediate.issue("CN=shop").chain());
+        assertThat(connection.holds()).isTrue();
+
+        root.revoke(intermediate.key(), ca);
+        keys.refresh(now);
+
+        assertThat(connection.holds()).isFalse();
+        assertThat(identify(keys, root.issue("CN=shop"))).isInstanceOf(CertificateIdentity.External.class);
+    }
+
+    @Test
     void aNodeRefusesItsOwnCertificateIfTheOthersWould() throws Exception {
         var company = new TestCa();
 

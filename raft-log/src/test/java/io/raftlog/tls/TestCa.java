@@ -38,6 +38,15 @@ final class TestCa {
         this.ca = sign(NAME, keys, keys.getPrivate(), Duration.ofDays(365), true);
     }
 
+    /** An intermediate CA. */
+    TestCa(TestCa parent) throws Exception {
+        this.ca = sign(NAME, newKeys(), parent.ca.key(), Duration.ofDays(365), true);
+    }
+
+    CertifiedKey key() {
+        return ca;
+    }
+
     CertifiedKey issue(String subject, String... uris) throws Exception {
         return issue(Duration.ofDays(100), subject, uris);
     }
