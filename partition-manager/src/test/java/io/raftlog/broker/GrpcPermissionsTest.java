@@ -14,6 +14,7 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.raftlog.broker.access.Acls;
+import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.SecurityProtos;
@@ -339,6 +340,20 @@ class GrpcPermissionsTest {
                             .anyMatch(line -> line.matches(
                                     ".*\"denied\",\"principal\":\"User:shop\".*\"Produce\".*\"topic:live\".*")));
         }
+    }
+
+    @Test
+    void aResetOfOffsetsAndItsUndoAreAudited() throws Exception {
+        asAdmin("CommitOffsets", "group_id: 'audited' offsets {partition {topic_id: $ledger}}");
+        asAdmin("ResetOffsets", "group_id: 'audited' earliest: true apply: true");
+        call(admin, "UndoReset", "group_id: 'audited' apply: true");
+        asAdmin("DeleteGroup", "group_id: 'audited'");
+
+        Path log = NodeConfig.of(cluster.settings(1)).dataDirectory().resolve("audit.log");
+        TestCluster.eventually()
+                .untilAsserted(() -> assertThat(Files.readString(log))
+                        .containsPattern("allowed.*ResetOffsets.*group:audited")
+                        .containsPattern("allowed.*UndoReset.*group:audited"));
     }
 
     @Test

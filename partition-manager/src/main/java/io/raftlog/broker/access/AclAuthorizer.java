@@ -174,13 +174,14 @@ public final class AclAuthorizer implements Authorizer {
                         topicId(permission.resource()).orElseThrow().toString());
                 return !byId.isChange() || admitChange(Result.ALLOWED, byId, Optional.empty());
             }
+            boolean isChange = action.isChange() || permission.resource() instanceof Resource.OffsetReset;
             Optional<Acl> rule = superuser ? Optional.empty() : action.decide(Subject.of(caller), acls);
             if (superuser || isAllowing(rule)) {
-                return !action.isChange() || admitChange(Result.ALLOWED, action, rule);
+                return !isChange || admitChange(Result.ALLOWED, action, rule);
             }
             if (!enforced) {
                 observations.add(caller, action);
-                if (action.isChange()) {
+                if (isChange) {
                     return admitChange(Result.WOULD_DENY, action, rule);
                 }
             }

@@ -42,6 +42,8 @@ record Action(Operation operation, ResourceType type, String name, Scope scope) 
             return Optional.of(of(operation, ResourceType.TOPIC, topic.name()));
         } else if (resource instanceof Resource.Group group) {
             return Optional.of(of(operation, ResourceType.GROUP, group.id()));
+        } else if (resource instanceof Resource.OffsetReset reset) {
+            return Optional.of(of(operation, ResourceType.GROUP, reset.groupId()));
         } else if (resource instanceof Resource.TransactionalId transactional) {
             return Optional.of(of(operation, ResourceType.TRANSACTIONAL_ID, transactional.id()));
         } else if (resource instanceof Resource.Records records) {

@@ -74,6 +74,10 @@ public record Permission(Operation operation, Resource resource) {
             return new Permission(this, new Resource.Group(id));
         }
 
+        public Permission offsetReset(String groupId) {
+            return new Permission(this, new Resource.OffsetReset(groupId));
+        }
+
         public Permission transactionalId(String id) {
             return new Permission(this, new Resource.TransactionalId(id));
         }
@@ -85,7 +89,7 @@ public record Permission(Operation operation, Resource resource) {
         default Set<Operation> operations() {
             if (this instanceof Cluster || this instanceof Security) {
                 return EnumSet.complementOf(EnumSet.of(Operation.READ, Operation.WRITE, Operation.DELETE));
-            } else if (this instanceof Group || this instanceof AllGroups) {
+            } else if (this instanceof Group || this instanceof OffsetReset || this instanceof AllGroups) {
                 return EnumSet.of(
                         Operation.READ,
                         Operation.DELETE,
@@ -120,6 +124,9 @@ public record Permission(Operation operation, Resource resource) {
         record TopicId(UUID id) implements Resource {}
 
         record Group(String id) implements Resource {}
+
+        /** The group's ACLs apply. A reset needs only Read, as a commit does, but it is audited as a change. */
+        record OffsetReset(String groupId) implements Resource {}
 
         record TransactionalId(String id) implements Resource {}
     }

@@ -149,6 +149,16 @@ class AclAuthorizerTest {
     }
 
     @Test
+    void aResetOfOffsetsIsAuditedAlthoughItNeedsOnlyRead() {
+        add(Acls.of("read group billing"));
+        authorizer.check(SHOP, "CommitOffsets", List.of(READ.group("billing")));
+        authorizer.check(SHOP, "ResetOffsets", List.of(READ.offsetReset("billing")));
+        audit.close();
+
+        assertThat(lines).singleElement().asString().contains("allowed", "ResetOffsets", "group:billing");
+    }
+
+    @Test
     void aChangeThatPassesOnlyInObserveIsAuditedAfterAnyNumberOfOthers() {
         mode = SecurityMode.OBSERVE;
         authorizer.check(

@@ -78,13 +78,13 @@ final class GroupService {
         endpoints.bulk(
                 GroupsGrpc.getResetOffsetsMethod(),
                 request -> Stream.concat(
-                                Stream.of(READ.group(request.getGroupId())),
+                                Stream.of(resetPermission(request.getGroupId(), request.getApply())),
                                 request.getTopicsList().stream().map(topic -> READ.topic(topic.getTopic())))
                         .toList(),
                 (caller, request) -> groups.resetOffsets(request, caller, requireRead(api, caller, "ResetOffsets")));
         endpoints.bulk(
                 GroupsGrpc.getUndoResetMethod(),
-                request -> List.of(READ.group(request.getGroupId())),
+                request -> List.of(resetPermission(request.getGroupId(), request.getApply())),
                 (caller, request) -> groups.undoReset(request, requireRead(api, caller, "UndoReset")));
         endpoints.unary(
                 GroupsGrpc.getDeleteGroupMethod(),
@@ -98,6 +98,10 @@ final class GroupService {
                 GroupsGrpc.getSetGroupConfigsMethod(),
                 request -> List.of(ALTER_CONFIGS.group(request.getGroup().getGroupId())),
                 (caller, request) -> configs.setGroup(request));
+    }
+
+    private static Permission resetPermission(String groupId, boolean apply) {
+        return apply ? READ.offsetReset(groupId) : READ.group(groupId);
     }
 
     /** Checks the topics that only the group's offsets name. */
