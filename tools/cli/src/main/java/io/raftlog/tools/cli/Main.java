@@ -65,7 +65,7 @@ public final class Main {
     private static void requireDecodable(Stdio stdio, String... arguments) {
         Stream<String> settings = stdio.environment().entrySet().stream()
                 .filter(each -> each.getKey().startsWith("RAFTLOG_"))
-                .map(each -> each.getKey().contains("PASSWORD")
+                .map(each -> each.getKey().matches(".*(PASSWORD|USER_INFO).*")
                         ? each.getValue().replaceAll("[^\uFFFD]", "*")
                         : each.getValue());
         Stream.of(Stream.of(arguments), settings, Stream.of(stdio.directory().toString()))

@@ -151,6 +151,15 @@ class MainTest {
     }
 
     @Test
+    void anUndecodableLoginOfTheRegistryIsNotPrinted() {
+        TestStdio configured =
+                TestStdio.create(Path.of("/"), Map.of("RAFTLOG_SCHEMA_REGISTRY_USER_INFO", "ann:secret\uFFFD"), "");
+
+        assertThat(configured.run("version")).isEqualTo(2);
+        assertThat(configured.stderr()).doesNotContain("secret");
+    }
+
+    @Test
     void destroyingNeedsToBeConfirmed(@TempDir Path folder) {
         LocalCluster.create(folder.resolve("c"), LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()));
         TestStdio here = TestStdio.create(folder, Map.of("RAFTLOG_DATA", "c"), "");
