@@ -10,7 +10,8 @@ import java.util.function.Supplier;
 /**
  * What a client logs in with. Credentials are sent only over {@link Tls}, to a node whose certificate has been verified.
  * No {@code toString} shows a secret. But gRPC logs passwords and tokens if its logger {@code
- * io.grpc.netty.NettyClientHandler} is at the level DEBUG, so keep that logger at INFO or above.
+ * raftlog.shaded.io.grpc.netty.NettyClientHandler} is at the level DEBUG, so keep that logger at INFO or above. In
+ * {@code raftlog-client-unshaded}, its name begins at {@code io.grpc}.
  *
  * <p>Immutable.
  */
