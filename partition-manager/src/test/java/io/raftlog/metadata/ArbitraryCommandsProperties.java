@@ -60,6 +60,7 @@ class ArbitraryCommandsProperties {
             "max.message.bytes",
             "min.insync.replicas",
             "min.cleanable.dirty.ratio",
+            "request_percentage",
             "compression.type");
     private static final List<ByteString> IDS = List.of(
             ByteStrings.of(TOPIC),
@@ -242,7 +243,8 @@ class ArbitraryCommandsProperties {
             case BYTE_STRING -> pick(IDS, random);
             case ENUM -> field.getEnumType().findValueByNumberCreatingIfUnknown((int) number);
             case MESSAGE -> fill(message.newBuilderForField(field), random);
-            case FLOAT, DOUBLE -> throw new AssertionError(field);
+            case DOUBLE -> random.nextInt(10) == 0 ? Double.NaN : (double) number;
+            case FLOAT -> throw new AssertionError(field);
         };
     }
 
