@@ -415,13 +415,14 @@ class GrpcPermissionsTest {
                         .getPartitionsBuilderList()
                         .forEach(partition -> partition.clearLeaderId().clearLeaderEpoch()));
         var groups = ((ListGroupsResponse) asAdmin("ListGroups", "")).toBuilder();
-        groups.getGroupsBuilderList().forEach(group -> group.clearState().clearMembers());
+        groups.getGroupsBuilderList()
+                .forEach(group -> group.clearState().clearMembers().clearIdleMs());
         var transactions = ((ListTransactionsResponse) asAdmin("ListTransactions", ""))
                 .getTransactionsList().stream()
                         .filter(listed -> listed.getState() == ListedTransaction.State.OPEN)
                         .map(listed -> (Message) listed.getTransaction());
         // These requests wait for a metadata barrier, which is rate-limited. Concurrent requests share one.
-        var stored = Stream.of("ListGroupConfigs", "ListUsers", "ListAcls", "ListQuotas")
+        var stored = Stream.of("ListGroupConfigs", "GetTopicDefaults", "ListUsers", "ListAcls", "ListQuotas")
                 .map(method ->
                         CompletableFuture.supplyAsync(() -> asAdmin(method, ""), task -> new Thread(task).start()))
                 .toList();
