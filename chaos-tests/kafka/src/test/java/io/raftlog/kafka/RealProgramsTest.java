@@ -109,11 +109,10 @@ class RealProgramsTest {
 
         assertThat(settings(raftlog, "compacted")).containsEntry("cleanup.policy", "compact");
         assertThat(settings(raftlog, "input")).containsEntry("compression.type", "zstd");
-        // The program assigns two replicas to each partition, and the cluster adds a third.
         assertThat(partitions(raftlog, "output"))
                 .map(partition ->
-                        partition.replicas().stream().map(Node::id).limit(2).toList())
-                .containsExactly(List.of(3, 2), List.of(4, 3), List.of(1, 4));
+                        partition.replicas().stream().map(Node::id).toList())
+                .containsExactly(List.of(3, 2, 1), List.of(4, 3, 2), List.of(1, 4, 3));
     }
 
     @Test

@@ -60,9 +60,9 @@ public class SpringCopy {
                         .config("compression.type", "zstd")
                         .build(),
                 TopicBuilder.name("output")
-                        .assignReplicas(0, List.of(3, 2))
-                        .assignReplicas(1, List.of(4, 3))
-                        .assignReplicas(2, List.of(1, 4))
+                        .assignReplicas(0, List.of(3, 2, 1))
+                        .assignReplicas(1, List.of(4, 3, 2))
+                        .assignReplicas(2, List.of(1, 4, 3))
                         .config("compression.type", "zstd")
                         .build());
     }
