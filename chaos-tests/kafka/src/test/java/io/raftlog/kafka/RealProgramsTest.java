@@ -110,8 +110,7 @@ class RealProgramsTest {
         assertThat(settings(raftlog, "compacted")).containsEntry("cleanup.policy", "compact");
         assertThat(settings(raftlog, "input")).containsEntry("compression.type", "zstd");
         assertThat(partitions(raftlog, "output"))
-                .map(partition ->
-                        partition.replicas().stream().map(Node::id).toList())
+                .map(partition -> partition.replicas().stream().map(Node::id).toList())
                 .containsExactly(List.of(3, 2, 1), List.of(4, 3, 2), List.of(1, 4, 3));
     }
 

@@ -154,6 +154,20 @@ class AdminTest {
     }
 
     @Test
+    void aRestartedNodeIsReachableAtTheFirstAttempt() {
+        for (int round = 0; round < 5; round++) {
+            cluster.node(2).kill();
+            // The first call may only find that the old connection is closed.
+            client.admin().describeCluster().join();
+            client.admin().describeCluster().join();
+
+            cluster.node(2).start();
+
+            assertThat(client.admin().describeCluster().join().nodes()).allMatch(ClusterDescription.Node::reachable);
+        }
+    }
+
+    @Test
     void anUnreachableNodeIsReportedAsSuch() {
         cluster.node(2).kill();
 

@@ -492,7 +492,7 @@ public final class RoutedAdmin implements Admin {
     }
 
     private CompletableFuture<NodeStatus> requestStatus(NodeAddress node, GetNodeStatusRequest request) {
-        return router.call(node, ClusterGrpc.getGetNodeStatusMethod(), request)
+        return router.callOnce(node, ClusterGrpc.getGetNodeStatusMethod(), request)
                 .thenApply(response ->
                         Descriptions.node(response, router.metadata().view()));
     }

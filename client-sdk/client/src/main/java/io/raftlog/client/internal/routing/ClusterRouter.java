@@ -279,6 +279,13 @@ public final class ClusterRouter implements AutoCloseable {
                 : lookup);
     }
 
+    /** Like {@link #call}, for a caller that will not retry: a node that has restarted is not reported as unreachable. */
+    public <Q, A extends Message> CompletableFuture<A> callOnce(
+            NodeAddress node, MethodDescriptor<Q, A> method, Q request) {
+        connections.to(node).clearFailure();
+        return call(node, method, request);
+    }
+
     /** Sends a request to one node, without retries. */
     public <Q, A extends Message> CompletableFuture<A> call(
             NodeAddress node, MethodDescriptor<Q, A> method, Q request) {

@@ -108,6 +108,16 @@ final class NodeConnection {
         return timedOut;
     }
 
+    /**
+     * Makes the next call wait for a connection attempt of its own. Until gRPC has reconnected, it fails calls with the
+     * error of an earlier attempt. After a timeout that is kept, or each call to a powered-off machine would wait.
+     */
+    void clearFailure() {
+        if (!timedOut && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+            channel.enterIdle();
+        }
+    }
+
     /** Refuses new calls; calls in flight continue. */
     void retire() {
         channel.shutdown();
