@@ -65,6 +65,7 @@ final class BrokerSettings implements ConfigResources {
             return metadata.freshImage()
                     .thenApply(fresh -> topicDefaults().stream()
                             .filter(setting -> setting.source() == ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG)
+                            .map(BrokerSettings::withoutFallbacks)
                             .toList());
         }
         requireThisNode(name, backend);
@@ -73,6 +74,18 @@ final class BrokerSettings implements ConfigResources {
         addTopicDefaults(settings);
         addConfigured(settings);
         return CompletableFuture.completedFuture(List.copyOf(settings.values()));
+    }
+
+    /** As in Kafka, the default broker lists only its own value as a synonym. */
+    private static Setting withoutFallbacks(Setting setting) {
+        return new Setting(
+                setting.name(),
+                setting.value(),
+                setting.source(),
+                setting.readOnly(),
+                setting.type(),
+                setting.documentation(),
+                setting.synonyms().subList(0, 1));
     }
 
     private void addFixed(Map<String, Setting> settings) {
