@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks which nodes are suspected, and decides for which groups to request pre-votes and start elections.
@@ -53,6 +54,8 @@ final class FailureDetector {
         private boolean suspected;
         /** Whether the node has restarted. It is alive, but the groups that it led before still need new leaders. */
         private boolean restarted;
+        /** The term of each group that the node led before its restart; null until the first check after it. */
+        private @Nullable Map<UUID, Long> termsBeforeRestart;
 
         private long suspectedSinceMs;
         private long nextCheckMs;
@@ -87,6 +90,7 @@ final class FailureDetector {
         Peer peer = peers.get(node);
         if (peer != null && peer.heartbeats.onHeartbeat(incarnation, nowMs)) {
             peer.restarted = true;
+            peer.termsBeforeRestart = null;
             peer.suspectedSinceMs = peer.suspected ? peer.suspectedSinceMs : nowMs;
             peer.nextCheckMs = nowMs;
         }
@@ -142,7 +146,7 @@ final class FailureDetector {
             updateSuspicion(peer, nowMs);
             if ((peer.suspected || peer.restarted) && nowMs >= peer.nextCheckMs) {
                 peer.restarted &= nowMs - peer.suspectedSinceMs < URGENT_PERIOD_MS;
-                peer.election.observe(replicas.find(node, peer.election.groups()), nowMs);
+                observe(peer, replicas.find(node, peer.election.groups()), nowMs);
                 boolean urgent =
                         nowMs - Math.max(peer.suspectedSinceMs, peer.election.lastElectedMs()) < URGENT_PERIOD_MS;
                 peer.nextCheckMs = nowMs + checkInterval(peer.election, urgent, nowMs);
@@ -159,6 +163,26 @@ final class FailureDetector {
             }
         });
         return requests;
+    }
+
+    /** Updates a peer's failover. A restarted node that is alive keeps the leaderships that it has won since. */
+    private static void observe(Peer peer, List<ElectableReplica> replicas, long nowMs) {
+        if (!peer.heartbeats.mayBeAlive(nowMs)) {
+            peer.election.observe(replicas, nowMs);
+            return;
+        }
+        if (peer.termsBeforeRestart == null) {
+            peer.termsBeforeRestart = replicas.stream()
+                    .collect(Collectors.toMap(
+                            ElectableReplica::group, replica -> replica.last().term()));
+        }
+        Map<UUID, Long> before = peer.termsBeforeRestart;
+        peer.election.observe(
+                replicas.stream()
+                        .filter(replica -> replica.leaderId() != peer.nodeId
+                                || replica.last().term() == before.getOrDefault(replica.group(), -1L))
+                        .toList(),
+                nowMs);
     }
 
     /** Returns the groups whose election timers must be restarted now; see {@link FailoverElection#takeBacklog}. */
@@ -235,7 +259,7 @@ final class FailureDetector {
         }
         Set<UUID> groups = new HashSet<>(peer.election.groups());
         request.candidacies().forEach(candidacy -> groups.add(candidacy.group()));
-        peer.election.observe(replicas.find(peer.nodeId, groups), nowMs);
+        observe(peer, replicas.find(peer.nodeId, groups), nowMs);
         return new PreVoteResponse(false, peer.election.handlePreVote(request, nowMs));
     }
 

@@ -49,6 +49,25 @@ class FailureDetectorProperties {
         assertThat(cluster.leaders.values()).doesNotContain(1);
     }
 
+    /** The node may be back before it is suspected, or during the failover. */
+    @Property(tries = 200)
+    void aRestartedNodeLosesItsEarlierLeadershipsAndKeepsLaterOnes(
+            @ForAll long seed, @ForAll @IntRange(max = 2) int delay, @ForAll @IntRange(max = 1_000) int downMs) {
+        SimulatedCluster cluster = cluster(new Random(seed), delay, 1);
+        cluster.runFor(1_000);
+
+        cluster.kill(1);
+        cluster.runFor(downMs);
+        cluster.restart(1);
+        cluster.runFor(1_500);
+        assertThat(cluster.leaders.values()).doesNotContain(0, 1);
+
+        cluster.elections.clear();
+        List.copyOf(cluster.leaders.keySet()).forEach(group -> cluster.transferLeadership(group, 1));
+        cluster.runFor(10_000);
+        assertThat(cluster.elections).isEmpty();
+    }
+
     @Property(tries = 200)
     void eachGroupHasOneCandidateAndItHasTheLongestLog(@ForAll long seed, @ForAll @IntRange(max = 2) int delay) {
         Random random = new Random(seed);

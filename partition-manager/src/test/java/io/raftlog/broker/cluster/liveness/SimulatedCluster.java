@@ -29,7 +29,7 @@ final class SimulatedCluster {
     private final class Member {
         private final FailureDetector detector;
         private final PauseAwareClock clock = new PauseAwareClock(LivenessSettings.TICK.multipliedBy(2), 0);
-        private final long incarnation = random.nextLong(1, Long.MAX_VALUE);
+        private long incarnation = random.nextLong(1, Long.MAX_VALUE);
         /** The last entry of each group's log. */
         private final Map<UUID, EntryPosition> logs = new HashMap<>();
 
@@ -93,6 +93,20 @@ final class SimulatedCluster {
                 onStream(node, other, () -> member.detector.refused(node, "nothing listens", member.clock.nowMs()));
             }
         });
+    }
+
+    /** Restarts a killed node. It leads no group, although the other replicas may still name it as their leader. */
+    void restart(int node) {
+        member(node).dead = false;
+        member(node).incarnation++;
+    }
+
+    /** Makes a node the leader in a new term, whose first entry reaches all replicas. */
+    void transferLeadership(UUID group, int node) {
+        EntryPosition last = last(node, group);
+        leaders.put(group, node);
+        members.values()
+                .forEach(member -> member.logs.put(group, new EntryPosition(last.term() + 1, last.index() + 1)));
     }
 
     /** Pauses a node. Messages to it are delivered when it resumes. */
