@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.RecordsToDelete;
@@ -56,23 +57,27 @@ class KafkaTransactionsTest {
     }
 
     @Test
-    void readCommittedConsumersSeeOnlyCommittedTransactions() {
+    void readCommittedConsumersSeeOnlyCommittedTransactions() throws Exception {
         String topic = "ledger";
         List<String> committed = new ArrayList<>();
         try (KafkaProducer<String, String> producer = producer("writer")) {
             producer.initTransactions();
             for (int i = 0; i < 40; i++) {
                 boolean commits = i % 3 != 0;
+                List<Future<?>> sends = new ArrayList<>();
                 producer.beginTransaction();
                 for (int j = 0; j < 5; j++) {
                     String value = i + "/" + j;
-                    producer.send(new ProducerRecord<>(topic, j % PARTITIONS, value, value));
+                    sends.add(producer.send(new ProducerRecord<>(topic, j % PARTITIONS, value, value)));
                     if (commits) {
                         committed.add(value);
                     }
                 }
                 // Flush first, because an abort would drop the records that were not sent yet.
                 producer.flush();
+                for (Future<?> send : sends) {
+                    KafkaAccess.get(send);
+                }
                 if (commits) {
                     producer.commitTransaction();
                 } else {

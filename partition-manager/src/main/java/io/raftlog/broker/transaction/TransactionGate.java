@@ -40,8 +40,8 @@ import java.util.stream.Collectors;
 public final class TransactionGate {
     /**
      * How long a request waits for this node's metadata replica to catch up, which usually takes milliseconds. A batch
-     * that is still not admitted after this time is refused; if its transaction is still open, the producer has to
-     * abort it.
+     * that is still not admitted after this time is refused. A Kafka producer may retry it, and the SDK repeats the
+     * transaction.
      */
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(5);
 
@@ -371,16 +371,23 @@ public final class TransactionGate {
     }
 
     private CompletableFuture<Long> waitFor(Writer writer, long ticket) {
-        return waitUntil(() -> find(writer)
-                        .or(() -> ticket <= lastShedTicket
-                                ? Optional.of(new RequestException(OVERLOADED).toFuture())
-                                : Optional.empty()))
-                .thenCompose(number -> number.orElseGet(() -> new RequestException(notOpen(writer)).toFuture()));
+        // A request in enlisting refuses the batch itself if it must. A timeout then only shows that this node lags.
+        var enlisted = new AtomicBoolean();
+        return waitUntil(() -> {
+                    enlisted.compareAndSet(false, enlisting.containsKey(writer));
+                    return find(writer)
+                            .or(() -> ticket <= lastShedTicket
+                                    ? Optional.of(new RequestException(OVERLOADED).toFuture())
+                                    : Optional.empty());
+                })
+                .thenCompose(number -> number.orElseGet(
+                        () -> new RequestException(timedOut(writer, enlisting.containsKey(writer) || enlisted.get()))
+                                .toFuture()));
     }
 
-    private Refusal notOpen(Writer writer) {
+    private static Refusal timedOut(Writer writer, boolean enlisted) {
         String producer = "producer " + writer.producerId() + " with epoch " + writer.epoch();
-        return enlisting.containsKey(writer)
+        return enlisted
                 // Use a retriable error, so that the client need not abort the transaction.
                 ? Refusal.of(
                         ErrorCode.TRANSACTION_ENDING,

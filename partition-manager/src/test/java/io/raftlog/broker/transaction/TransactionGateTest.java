@@ -38,6 +38,7 @@ class TransactionGateTest {
             Runnable::run,
             () -> Instant.EPOCH);
     private final Begun producer = begin();
+    private boolean replicaLags;
 
     private final class Group implements MetadataGroup {
         @Override
@@ -45,7 +46,7 @@ class TransactionGateTest {
             return CompletableFuture.completedFuture(
                     command.hasChangeTransactions()
                             ? new MetadataReply.Transactions(command.getChangeTransactions().getChangesList().stream()
-                                    .map(log::apply)
+                                    .map(change -> replicaLags ? new TransactionReply.Done() : log.apply(change))
                                     .toList())
                             : new MetadataReply.Done(0));
         }
@@ -175,6 +176,18 @@ class TransactionGateTest {
         timeouts.get(0).run();
 
         assertThat(MemoryNode.failure(number).code()).isEqualTo(ErrorCode.TRANSACTION_ENDING);
+    }
+
+    /** The metadata group has added the partition, but this node has not applied that yet. */
+    @Test
+    void aBatchThatTimesOutOnALaggingReplicaIsRetriable() {
+        replicaLags = true;
+        var number = gate.number("tx", producer.producerId(), producer.epoch(), partition, 100);
+        gate.enlist("tx", producer.producerId(), producer.epoch(), Set.of(partition));
+
+        timeouts.get(0).run();
+
+        assertThat(MemoryNode.failure(number).code().retriable()).isTrue();
     }
 
     @Test
