@@ -297,7 +297,7 @@
 
 - subject: listeners
   kafka: has any number, each with its own security protocol
-  raftlog: has up to four for Kafka clients on each node, in `kafka.listen`. The cluster's security mode decides whether they require TLS and a login, except for one with `security=off`, which has neither
+  raftlog: has up to four for Kafka clients on each node, in `kafka.listen`. The cluster's security mode decides whether they require TLS and a login. One with `security=proxy` has only the login, and one with `security=off` has neither
   reason: clients can move to TLS without a new address
 
 - subject: a token or certificate with the name of a SCRAM user
