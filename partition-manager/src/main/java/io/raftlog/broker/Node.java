@@ -260,6 +260,7 @@ public final class Node implements AutoCloseable {
         node.measure(HeapShare.OFFSETS, groups.maxOffsetBytes(), coordinator::offsetBytes);
         node.budgetWatch().add(coordinator::groupPressure);
         node.budgetWatch().add(coordinator::offsetPressure);
+        node.budgetWatch().addMetadata(node.images()::latest);
         node.measure(
                 HeapShare.TRANSACTIONS,
                 node.config().transactions().maxBytes(),

@@ -5,6 +5,9 @@ import io.raftlog.broker.runtime.BudgetPressure;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.SlotPool;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredNode;
+import io.raftlog.metadata.access.AccessRules;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Severity;
@@ -43,6 +46,22 @@ public final class BudgetWatch {
                 (double) slots.usage().open() / slots.limit(),
                 slots.largestOwner(),
                 "close unused clients; or raise the heap, the limit of open files, and max.connections if it is set"));
+    }
+
+    /** Watches the limits that the metadata group enforces: this node's replicas, and the users, ACLs and quotas. */
+    public void addMetadata(Supplier<MetadataImage> image) {
+        add(() -> BudgetPressure.of(
+                "replicas",
+                image.get().node(nodeId).map(RegisteredNode::capacity).orElse(Integer.MAX_VALUE),
+                image.get().replicasOn(nodeId),
+                "delete unused topics, add nodes, or raise the heap, the limit of open files, and max.replicas"));
+        add(() -> counted("users", image.get().access().users().size(), AccessRules.MAX_USERS, "user"));
+        add(() -> counted("acls", image.get().access().acls().size(), AccessRules.MAX_ACLS, "acl"));
+        add(() -> counted("quotas", image.get().access().quotas().size(), AccessRules.MAX_QUOTAS, "quota"));
+    }
+
+    private static BudgetPressure counted(String budget, int count, int limit, String command) {
+        return BudgetPressure.of(budget, limit, count, "remove unused ones; see them: raftlog " + command + " list");
     }
 
     /** Returns the delay until the next call. */

@@ -30,9 +30,12 @@ public final class AccessRules {
     /** The maximum number of ACLs in a cluster. */
     public static final int MAX_ACLS = 20_000;
 
-    static final int MAX_USERS = 10_000;
+    /** The maximum number of users in a cluster. */
+    public static final int MAX_USERS = 10_000;
 
-    static final int MAX_QUOTAS = 10_000;
+    /** The maximum number of quotas in a cluster. */
+    public static final int MAX_QUOTAS = 10_000;
+
     public static final int MAX_NAME_BYTES = 255;
     static final int MAX_SALT_BYTES = 128;
 

@@ -6,9 +6,15 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftlog.broker.runtime.BudgetPressure;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.SlotPool;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.MetadataState;
+import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.access.UserShare;
+import io.raftlog.model.NodeAddress;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +49,23 @@ class BudgetWatchTest {
         held.set(0);
         watch.sample();
         assertThat(watch.notices()).isEmpty();
+    }
+
+    @Test
+    void aNodeWarnsBeforeItRefusesReplicas() {
+        var state = new MetadataState();
+        var address = new NodeAddress("localhost", 1);
+        state.apply(Commands.registerNode(new RegisteredNode(1, new UUID(0, 1), address, address, 10, "", ""), 1));
+        watch.addMetadata(state::image);
+        watch.sample();
+        assertThat(watch.notices()).isEmpty();
+
+        state.apply(Commands.createTopic(new UUID(1, 0), "orders", 9, 1, Map.of(), 0, List.of()));
+        watch.sample();
+
+        assertThat(watch.notices())
+                .singleElement()
+                .satisfies(notice -> assertThat(notice.message()).contains("90%", "replicas"));
     }
 
     @Test
