@@ -64,6 +64,14 @@ public final class UserCommand {
                         "or create it:  " + ShellCommand.of("user create", name)));
     }
 
+    /** The logins of an external user that the cluster has not issued, and so cannot end. */
+    private static Stream<String> externalLogins(UserListing user) {
+        return user.external()
+                ? Stream.of("tokens and the certificates of other CAs still log in as " + user.name()
+                        + "; to shut them out, add rules that deny, or append a CRL to tls.client.ca")
+                : Stream.empty();
+    }
+
     private static Stream<String> unconfirmed(List<Integer> nodes) {
         return nodes.stream()
                 .map(node -> "node " + node
@@ -277,10 +285,11 @@ public final class UserCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            find(this, name);
-            confirm("This locks out every client that has a certificate of " + name + ".", name);
+            UserListing user = find(this, name);
+            confirm("This locks out every client that has this cluster's certificate of " + name + ".", name);
             var revoked = new Revoked(name, await(admin().security().revokeCertificates(name)));
             output().print(revoked, view -> List.of("revoked the certificates of " + view.user()));
+            externalLogins(user).forEach(this::say);
             unconfirmed(revoked.unconfirmedNodes()).forEach(this::say);
             return ExitCode.OK;
         }
@@ -337,6 +346,7 @@ public final class UserCommand {
         @Override
         protected ExitCode run() throws Exception {
             DeletedUser result = await(admin().security().deleteUser(name, ChangeMode.DRY_RUN));
+            UserListing user = find(this, name);
             if (!dryRun) {
                 confirm(
                         "This deletes the user " + name + " and "
@@ -347,6 +357,7 @@ public final class UserCommand {
             output().print(
                             new Deleted(name, !dryRun, AclView.of(result.deletedAcls()), AclView.of(result.keptAcls())),
                             Deleted::lines);
+            externalLogins(user).forEach(this::say);
             unconfirmed(result.unconfirmedNodes()).forEach(this::say);
             return ExitCode.OK;
         }
