@@ -441,7 +441,7 @@ record Serving(
                 describer,
                 topics,
                 new ConfigHandler(
-                        shared.api(), metadata, topics, config.timing().groups(), configCapacity),
+                        shared.api(), metadata, topics, config.timing().groups(), configCapacity, node.audit()),
                 new CompactionHandler(metadata, logs::maintainer, logs::compactSoon, clock),
                 new MembershipHandler(metadata, consensus.levels(), shared.nodeReports()::planInputs, node.clock()),
                 new RecoveryHandler(config.clusterId(), recovery.coordinator()::recover),
@@ -464,6 +464,9 @@ record Serving(
                         node.authorizer(),
                         new IneffectiveAcls(
                                 config.tls().files().flatMap(TlsFiles::clientCa).isPresent(),
+                                config.oidc()
+                                        .filter(oidc -> !oidc.groupsClaim().isEmpty())
+                                        .isPresent(),
                                 config.tls().principalMapper()),
                         node.audit()),
                 new SecurityStatusHandler(metadata, securityPeers, node.authorizer()));

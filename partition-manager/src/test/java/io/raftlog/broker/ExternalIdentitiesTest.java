@@ -17,6 +17,7 @@ import io.raftlog.metadata.access.AccessImage;
 import io.raftlog.model.Acl;
 import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.AlterAclsRequest;
+import io.raftlog.protocol.v1.CreateUserRequest;
 import io.raftlog.tier.Slow;
 import io.raftlog.tls.CertificateIdentity;
 import io.raftlog.tls.ClusterAuthority;
@@ -98,6 +99,19 @@ class ExternalIdentitiesTest {
                         .getError()
                         .getMessage())
                 .endsWith("logs in as \"shop\"");
+    }
+
+    @Test
+    void aUserIsRefusedIfAnEarlierDenialSeemsToCoverItsCertificate() {
+        addRule(Acl.PermissionType.DENY, "User:CN=later");
+
+        assertThat(cluster.client(1)
+                        .security()
+                        .createUser(
+                                CreateUserRequest.newBuilder().setName("later").build())
+                        .getError()
+                        .getMessage())
+                .contains("User:CN=later", "no effect");
     }
 
     @Test

@@ -357,6 +357,17 @@ class GrpcPermissionsTest {
     }
 
     @Test
+    void aChangeOfADefaultIsAuditedWithItsValue() throws Exception {
+        asAdmin("AlterTopicDefaults", "set_configs {key: 'retention.ms' value: '-1'}");
+        asAdmin("AlterTopicDefaults", "unset_configs: 'retention.ms'");
+
+        Path log = NodeConfig.of(cluster.settings(1)).dataDirectory().resolve("audit.log");
+        TestCluster.eventually()
+                .untilAsserted(() -> assertThat(Files.readString(log))
+                        .containsSubsequence("set the default retention.ms=-1", "removed the default retention.ms"));
+    }
+
+    @Test
     void aUserWhoWritesToATopicCannotTouchAnothersTransaction() {
         Transaction foreign = ((BeginTransactionResponse) asAdmin(
                         "BeginTransaction",

@@ -19,7 +19,7 @@ public interface Audit {
     default void loginFailed(Caller caller, String claimedUser, String mechanism, String cause) {}
 
     /**
-     * Called when a request has changed users, ACLs, quotas or the security mode.
+     * Called when a request has changed users, ACLs, quotas, the security mode or the defaults of topics.
      *
      * @param what such as "created user shop"
      */

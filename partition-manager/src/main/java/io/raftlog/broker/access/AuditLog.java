@@ -62,7 +62,7 @@ public final class AuditLog implements Audit, AutoCloseable {
         DENIED,
         /** The mode {@code observe} has let pass what {@code enforce} would deny. */
         WOULD_DENY,
-        /** Users, ACLs, quotas or the mode have changed. */
+        /** Users, ACLs, quotas, the mode or the defaults of topics have changed. */
         CHANGED;
 
         private boolean isRefusal() {

@@ -10,6 +10,7 @@ import io.raftlog.model.Acl;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -30,13 +31,16 @@ public final class IneffectiveAcls {
     private static final Pattern COMMON_NAME_ONLY = Pattern.compile("CN=([^,+]+)");
 
     private final boolean hasClientCa;
+    private final boolean hasGroups;
     private final Function<String, Optional<String>> principalMapper;
 
     /**
      * @param hasClientCa whether {@code tls.client.ca} is set
+     * @param hasGroups whether the node accepts tokens and reads their groups
      * @param principalMapper maps the subject of that CA's certificate to a user; empty if no rule matches
      */
-    public IneffectiveAcls(boolean hasClientCa, Function<String, Optional<String>> principalMapper) {
+    public IneffectiveAcls(boolean hasClientCa, boolean hasGroups, Function<String, Optional<String>> principalMapper) {
+        this.hasGroups = hasGroups;
         this.hasClientCa = hasClientCa;
         this.principalMapper = principalMapper;
     }
@@ -59,12 +63,20 @@ public final class IneffectiveAcls {
         if (!hasKnownType || name.isEmpty() || !name.equals(name.strip())) {
             return refuse("nobody logs in as " + quoted(principal), "write User:NAME or Group:NAME");
         }
-        if (name.endsWith(Acl.WILDCARD) || name.contains("=*,")) {
+        // The subject of a wildcard certificate has a real asterisk.
+        if (name.replace("CN=*.", "").contains(Acl.WILDCARD)) {
             return refuse(
                     "the principal " + quoted(principal) + " is not read as a pattern",
                     "name each user or group, or write User:* for everybody");
         }
-        return isUser ? asSubject(name).flatMap(subject -> checkSubject(name, subject)) : Optional.empty();
+        if (isUser) {
+            return asSubject(name).flatMap(subject -> checkSubject(name, subject));
+        }
+        return hasGroups
+                ? Optional.empty()
+                : refuse(
+                        "only tokens have groups, and this node reads none",
+                        "name each user, or first set oidc.issuer and oidc.groups.claim on all nodes");
     }
 
     /** Returns a distinguished name as a login spells it (RFC 2253); empty for any other name. */
@@ -106,6 +118,20 @@ public final class IneffectiveAcls {
                         + " and raftlog user alter SUBJECT --external true");
     }
 
+    /** Refuses a new user whose certificate an existing denial seems to cover, as if the denial had come second. */
+    public static Optional<Refusal> checkNewUser(String name, Collection<Acl> acls, Predicate<String> isStoredUser) {
+        String subject = Acl.USER_PREFIX + "CN=" + name;
+        return acls.stream()
+                .filter(acl -> acl.principal().equals(subject))
+                .filter(acl -> checkDenial(acl, isStoredUser.or(name::equals)).isPresent())
+                .findFirst()
+                .map(denial -> new Refusal(
+                        ErrorCode.INVALID_REQUEST,
+                        "a rule denies " + quoted(subject)
+                                + ", but would have no effect on the certificate of the user " + quoted(name),
+                        "choose another name, or remove that rule and deny the user; see it: raftlog acl list"));
+    }
+
     private static Optional<Refusal> checkHost(String host) {
         return host.equals(Acl.WILDCARD)
                         || AclIndex.parseAddress(host)
@@ -125,6 +151,14 @@ public final class IneffectiveAcls {
             return refuse(
                     "no topic's name begins with " + quoted(name),
                     "use a name, a prefix without *, or the literal name * for all");
+        }
+        // Other names may have an asterisk, but a denial that ends in one is meant as a prefix.
+        if (acl.denies()
+                && name.endsWith(Acl.WILDCARD)
+                && (!isWildcard || acl.patternType() == Acl.PatternType.PREFIXED)) {
+            return refuse(
+                    "the name " + quoted(name) + " is not read as a pattern",
+                    "use a prefix without *, or the literal name * for all");
         }
         return hasOperation(acl.resourceType(), acl.operation())
                 ? Optional.empty()

@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.access.Audit;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.config.GroupSettings;
@@ -47,15 +48,22 @@ public final class ConfigHandler {
     private final TopicHandler topics;
     private final GroupSettings settings;
     private final ConfigCapacity capacity;
+    private final Audit audit;
 
     /** @param capacity limits the memory of all configs; must be the same instance that {@code topics} uses */
     public ConfigHandler(
-            Api api, MetadataAccess metadata, TopicHandler topics, GroupSettings settings, ConfigCapacity capacity) {
+            Api api,
+            MetadataAccess metadata,
+            TopicHandler topics,
+            GroupSettings settings,
+            ConfigCapacity capacity,
+            Audit audit) {
         this.api = api;
         this.metadata = metadata;
         this.topics = topics;
         this.settings = settings;
         this.capacity = capacity;
+        this.audit = audit;
     }
 
     /** Finds the topic whose settings a request describes. */
@@ -127,9 +135,21 @@ public final class ConfigHandler {
                 .thenCompose(before -> {
                     ConfigChange.Delta delta = ofTopics.delta(before, TOPIC_DEFINITIONS);
                     RequestException.throwIfPresent(TopicConfigs.checkHonoured(delta.set()));
-                    return metadata.change(Commands.alterTopicDefaults(delta.set(), delta.unset()), validateOnly);
+                    return metadata.change(Commands.alterTopicDefaults(delta.set(), delta.unset()), validateOnly)
+                            .whenComplete((image, failure) -> {
+                                if (failure == null && !validateOnly) {
+                                    auditDefaults(caller, delta);
+                                }
+                            });
                 })
                 .thenApply(MetadataImage::topicDefaults);
+    }
+
+    /** The line of the permission names only the cluster, although a default can delete the records of every topic. */
+    private void auditDefaults(Caller caller, ConfigChange.Delta delta) {
+        String request = "AlterTopicDefaults";
+        delta.set().forEach((key, value) -> audit.changed(caller, request, "set the default " + key + "=" + value));
+        delta.unset().forEach(key -> audit.changed(caller, request, "removed the default " + key));
     }
 
     /** Refuses a request that describes the settings of too many groups. */

@@ -106,6 +106,15 @@ public final class SecurityHandler {
                 .findFirst();
     }
 
+    private Optional<Refusal> checkNewUser(ChangeAccess change) {
+        String name = change.hasCreateUser()
+                ? change.getCreateUser().getName()
+                : change.getAlterCredentials().getName();
+        return name.isEmpty() || isStoredUser(name)
+                ? Optional.empty()
+                : IneffectiveAcls.checkNewUser(name, metadata.image().access().acls(), this::isStoredUser);
+    }
+
     private boolean isStoredUser(String name) {
         return metadata.image().access().user(name).isPresent();
     }
@@ -348,6 +357,7 @@ public final class SecurityHandler {
         Command command = Commands.changeAccess(UUID.randomUUID(), change);
         Refusal invalid = AccessRules.check(command.getAccess())
                 .or(() -> checkNewAcls(command.getAccess()))
+                .or(() -> checkNewUser(command.getAccess()))
                 .orElse(null);
         if (invalid != null) {
             return new RequestException(invalid).toFuture();

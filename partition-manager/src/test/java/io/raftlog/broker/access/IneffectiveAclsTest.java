@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class IneffectiveAclsTest {
-    private final IneffectiveAcls withoutClientCa = new IneffectiveAcls(false, Optional::of);
+    private final IneffectiveAcls withoutClientCa = new IneffectiveAcls(false, true, Optional::of);
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -25,6 +25,11 @@ class IneffectiveAclsTest {
             Group:*              | *          | read topic a   | pattern
             User:spiffe://corp/* | *          | read topic a   | pattern
             User:CN=*,O=corp     | *          | read topic a   | pattern
+            User:CN=a-*,O=corp   | *          | read topic a   | pattern
+            User:*@corp.example  | *          | read topic a   | pattern
+            User:spiffe://c/*/a  | *          | read topic a   | pattern
+            User:ann             | *          | read group **  | pattern
+            User:ann             | *          | read group a** | pattern
             User:CN=app          | *          | read topic a   | logs in as "app"
             User:cn=app, O=corp  | *          | read topic a   | logs in as "CN=app,O=corp"
             User:ann             | localhost  | read topic a   | IP address
@@ -57,7 +62,7 @@ class IneffectiveAclsTest {
 
     @Test
     void withAClientCaADenialOfTheSubjectOfAStoredUsersCertificateIsRefused() {
-        var withClientCa = new IneffectiveAcls(true, Optional::of);
+        var withClientCa = new IneffectiveAcls(true, true, Optional::of);
         Acl allow = Acl.allow("CN=app", Acl.Operation.WRITE, Acl.ResourceType.TOPIC, "a", Acl.PatternType.LITERAL);
         Acl deny = denial("User:CN=app", "*", "write topic a");
 
@@ -65,6 +70,16 @@ class IneffectiveAclsTest {
                 .hasValueSatisfying(message -> assertThat(message).endsWith("logs in as \"app\""));
         assertThat(withClientCa.check(deny, "other"::equals)).isEmpty();
         assertThat(withClientCa.check(allow, "app"::equals)).isEmpty();
+    }
+
+    @Test
+    void aGroupIsRefusedIfNoLoginHasOne() {
+        var withoutTokens = new IneffectiveAcls(false, false, Optional::of);
+
+        assertThat(withoutTokens
+                        .check(denial("Group:hr", "*", "read topic a"), name -> false)
+                        .map(Refusal::hint))
+                .hasValueSatisfying(hint -> assertThat(hint).contains("oidc.issuer"));
     }
 
     @Test

@@ -231,7 +231,8 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         metadata,
                         topics,
                         GROUP_SETTINGS,
-                        configCapacity),
+                        configCapacity,
+                        Audit.NONE),
                 new CompactionHandler(metadata, id -> Optional.empty(), () -> {}, clock),
                 membership(),
                 new RecoveryHandler(
@@ -249,7 +250,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         /* hasKeys= */ false,
                         () -> images.latest().access().mode(),
                         Authorizer.ALLOW_ALL,
-                        new IneffectiveAcls(false, Optional::of),
+                        new IneffectiveAcls(false, false, Optional::of),
                         Audit.NONE),
                 new SecurityStatusHandler(
                         metadata,

@@ -114,6 +114,11 @@ class SecurityCommandsTest {
         admin.run("user create eve --no-password --external");
         eve.fails(DENIED, whoami);
 
+        for (String end : List.of("revoke eve --yes", "delete eve --dry-run")) {
+            TestStdio run = admin.stdio();
+            assertThat(run.run(("user " + end).split(" "))).isZero();
+            assertThat(run.stderr()).contains("other CAs still log in as eve");
+        }
         assertThat(admin.run("user describe eve")).contains("external");
         admin.run("user alter eve --external false");
         assertThat(admin.run("user describe eve")).doesNotContain("external");
@@ -213,8 +218,10 @@ class SecurityCommandsTest {
         assertThat(denied).startsWith("denied").contains("deny eve read topic payroll from 10.0.0.1");
         assertThat(admin.run(question)).startsWith("allowed").contains("allow eve read topic pay*");
         assertThat(admin.run("acl add eve read topic pay*")).contains("exists already");
-        admin.run("acl add Group:interns read topic payslips --deny");
-        assertThat(admin.run("acl explain eve read topic payslips --with Group:interns"))
+        assertThat(admin.fails(FAILED, "acl add Group:interns read topic payslips --deny"))
+                .contains("oidc.issuer");
+        admin.run("acl add spiffe://corp/interns read topic payslips --deny");
+        assertThat(admin.run("acl explain eve read topic payslips --with spiffe://corp/interns"))
                 .startsWith("denied");
         assertThat(admin.fails(NOT_FOUND, "acl remove eve read topic pay")).contains("raftlog acl list eve");
     }
