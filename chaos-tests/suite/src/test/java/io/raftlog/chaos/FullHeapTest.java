@@ -98,7 +98,9 @@ class FullHeapTest {
                 LocalCluster.Layout.DEFAULT
                         .withNodes(1)
                         .withFirstPort(TestPorts.nextCluster())
-                        .withConfig(Map.of("group.session.timeout.ms", "600000")));
+                        // Most connections are idle while the producers fill their share.
+                        .withConfig(
+                                Map.of("group.session.timeout.ms", "600000", "connections.max.idle.ms", "3600000")));
         cluster.start();
         Victim victim = Victim.of(cluster, 1, "hostile", Victim.PARTITIONS);
         printHeap("the start");
