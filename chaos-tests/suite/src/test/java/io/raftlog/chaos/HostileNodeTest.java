@@ -220,11 +220,11 @@ class HostileNodeTest {
 
     @LongRunning("fills a node with members and producers")
     @Test
-    void stateThatPilesUpIsRefusedBeforeTheHeapIsFull() throws IOException {
+    void stateThatPilesUpIsThrottledBeforeTheHeapIsFull() throws IOException {
         List<AbstractResponse> responses = node().endure(Attack.STATE_FLOOD);
 
         assertThat(errors(responses, ApiKeys.JOIN_GROUP)).contains(Errors.NONE, Errors.COORDINATOR_LOAD_IN_PROGRESS);
-        assertThat(errors(responses, ApiKeys.PRODUCE)).contains(Errors.NONE, Errors.POLICY_VIOLATION);
+        assertThat(errors(responses, ApiKeys.PRODUCE)).contains(Errors.NONE, Errors.NOT_ENOUGH_REPLICAS);
     }
 
     @LongRunning("a node that is short of CPU")
