@@ -531,7 +531,7 @@ public enum Attack {
             attacker.awaitResponses();
             if (attacker.kafkaResponses().stream()
                     .anyMatch(response -> response.apiKey() == api
-                            && (response.errorCounts().containsKey(Errors.POLICY_VIOLATION)
+                            && (response.errorCounts().containsKey(Errors.NOT_ENOUGH_REPLICAS)
                                     || response.errorCounts().containsKey(Errors.COORDINATOR_LOAD_IN_PROGRESS)))) {
                 return;
             }
