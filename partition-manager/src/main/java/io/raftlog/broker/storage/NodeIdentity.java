@@ -33,7 +33,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
      * The format version of the data directory. Other versions are rejected, because replaying their Raft logs could
      * give a different state.
      */
-    static final int FORMAT = 2;
+    static final int FORMAT = 1;
 
     static final String FILE = "node.identity";
 
@@ -73,16 +73,15 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
 
     private static NodeIdentity read(Path file, Properties properties) throws NodeStartException {
         try {
-            int format =
-                    properties.containsKey("format") ? 0 : Integer.parseInt(required(properties, "format.version"));
-            if (format < FORMAT) {
+            if (properties.stringPropertyNames().stream().anyMatch(key -> key.startsWith("format"))) {
                 throw wrongDirectory(
                         file
                                 + " was written by a development build of raftlog, in formats that this version cannot read",
                         "run `raftlog backup` with the version that wrote it, then `raftlog restore` into a new"
                                 + " cluster; `raftlog local destroy` discards a local cluster");
             }
-            if (format > FORMAT) {
+            int format = Integer.parseInt(required(properties, "version"));
+            if (format != FORMAT) {
                 throw wrongDirectory(
                         file + " has format " + format + ", this version of raftlog understands " + FORMAT,
                         "run the version that wrote it, or a later one");
@@ -128,7 +127,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
     /** Writes the file atomically and durably, because the node could not start with a torn identity file. */
     private void write(Path directory, Path file) throws IOException {
         Properties properties = new Properties();
-        properties.setProperty("format.version", String.valueOf(FORMAT));
+        properties.setProperty("version", String.valueOf(FORMAT));
         properties.setProperty("cluster.id", clusterId);
         properties.setProperty("node.id", String.valueOf(nodeId));
         properties.setProperty("directory.id", directoryId.toString());

@@ -71,21 +71,20 @@ class DataDirectoryTest {
     void aDirectoryOfANewerFormatIsRefused() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(identity, Files.readString(identity).replace("format.version=2", "format.version=3"));
+        Files.writeString(identity, Files.readString(identity).replace("version=1", "version=2"));
 
         assertThat(refusal(Map.of()).message())
                 .contains(identity.toString())
-                .contains("format 3")
-                .contains("understands 2");
+                .contains("format 2")
+                .contains("understands 1");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"format=1", "format.version=1"})
+    @ValueSource(strings = {"format=1", "format.version=1", "format.version=2"})
     void aDirectoryOfAnEarlierFormatIsRefusedAndLeftUnchanged(String format) throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
-        Files.writeString(
-                identity, Files.readString(identity).replace("format.version=" + NodeIdentity.FORMAT, format));
+        Files.writeString(identity, Files.readString(identity).replace("version=" + NodeIdentity.FORMAT, format));
 
         assertThat(refusal(Map.of()).toString()).contains("development build", "raftlog backup", "raftlog restore");
         assertThat(identity).content().contains(format);
@@ -96,7 +95,7 @@ class DataDirectoryTest {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
 
-        Files.writeString(identity, "format.version=2\n");
+        Files.writeString(identity, "version=1\n");
         assertThat(refusal(Map.of()).message()).contains("damaged");
 
         Files.delete(identity);
