@@ -8,6 +8,7 @@ import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaMove;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.cluster.HealthView;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -15,6 +16,7 @@ import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
+import io.raftlog.tools.cli.local.SetupCommand;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -258,29 +260,33 @@ public final class NodeCommand {
     @Command(
             name = "add",
             description = "Show how to add a node to this cluster: it joins when it is started.",
-            footer = {"", "On this machine:  raftlog local add"})
+            footer = {"", "On this machine:  raftlog local add", "As a service:     raftlog setup --host HOST"})
     static final class Add extends Subcommand {
         /**
          * The command's output with {@code -o json}.
          *
+         * @param nodeId the reserved id; null without an address
          * @param settings the configuration of the new node, with placeholders in angle brackets
          */
-        private record JoinView(int nodeId, List<String> settings) {}
+        private record JoinView(@Nullable Integer nodeId, List<String> settings) {}
+
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "HOST[:PORT]",
+                description = "The new node's address for other nodes. The cluster reserves an id for it.")
+        private @Nullable String address;
 
         @Override
         protected ExitCode run() throws Exception {
             ClusterDescription cluster = await(admin().describeCluster());
-            int next = cluster.nodes().stream()
-                            .mapToInt(ClusterDescription.Node::nodeId)
-                            .max()
-                            .orElse(0)
-                    + 1;
+            NodeAddress raft = address == null ? null : SetupCommand.address(address);
+            Integer next = raft == null ? null : await(admin().placement().reserveNodeId(raft, 0));
             List<String> settings = new ArrayList<>(List.of(
                     "cluster.id=" + cluster.clusterId(),
-                    "node.id=" + next,
+                    "node.id=" + (next == null ? "<reserve one: raftlog node add HOST>" : next),
                     "data.dir=<an empty directory>",
                     "listen=<host:port for clients>",
-                    "raft.listen=<host:port for nodes>",
+                    "raft.listen=" + (raft == null ? "<host:port for nodes>" : raft),
                     "cluster.nodes=<as the other nodes have it>",
                     "security.file=<the file that the other nodes have; without one: security=off>"));
             if (cluster.nodes().stream().anyMatch(node -> !node.rack().isEmpty())) {
@@ -292,7 +298,7 @@ public final class NodeCommand {
 
         private static List<String> lines(JoinView join) {
             List<String> lines = new ArrayList<>();
-            lines.add("a node joins when it is started; as node " + join.nodeId() + ", with a file node.properties:");
+            lines.add("a node joins when it is started with a file node.properties:");
             join.settings().forEach(setting -> lines.add("  " + setting));
             lines.add("start it:                 raftlog server start --config node.properties");
             lines.add("to give it replicas now:  raftlog cluster rebalance --apply");

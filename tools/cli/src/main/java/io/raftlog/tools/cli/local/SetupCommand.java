@@ -238,7 +238,8 @@ public final class SetupCommand extends Subcommand {
         }
     }
 
-    private static NodeAddress address(String text) {
+    /** Parses a Raft address whose port is optional. */
+    public static NodeAddress address(String text) {
         String stripped = text.strip();
         try {
             return (stripped.contains(":") ? NodeAddress.parse(stripped) : new NodeAddress(stripped, DefaultPorts.RAFT))
