@@ -18,6 +18,9 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -37,6 +40,7 @@ class AuditedChangesTest {
                     .security()
                     .alterAcls(AlterAclsRequest.newBuilder()
                             .addAdd(SecurityProtos.toProto(Acls.of("alter topic own*")))
+                            .addAdd(SecurityProtos.toProto(Acls.of("read group billing")))
                             .build());
             List<String> topics = Stream.concat(
                             IntStream.range(0, 20).mapToObj(i -> "denied" + i), Stream.of(RawKafkaClient.TOPIC))
@@ -55,6 +59,16 @@ class AuditedChangesTest {
                 TestCluster.eventually()
                         .until(() -> Files.readString(log)
                                 .contains("\"delete\",\"resource\":\"topic:" + RawKafkaClient.TOPIC));
+                var reset = new OffsetCommitRequestData().setGroupId("billing");
+                reset.topics()
+                        .add(new OffsetCommitRequestTopic()
+                                .setName("own")
+                                .setPartitions(List.of(new OffsetCommitRequestPartition())));
+                client.call(ApiKeys.OFFSET_COMMIT, (short) 8, reset);
+                TestCluster.eventually()
+                        .until(() -> Files.readAllLines(log).stream()
+                                .anyMatch(line -> line.contains("\"allowed\"") && line.contains("group:billing")));
+
                 TestCluster.eventually().until(() -> dryRun(client).contains(Errors.THROTTLING_QUOTA_EXCEEDED));
             }
         }

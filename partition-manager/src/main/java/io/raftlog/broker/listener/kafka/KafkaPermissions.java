@@ -85,7 +85,10 @@ final class KafkaPermissions {
                 ApiKeys.STREAMS_GROUP_HEARTBEAT,
                 (StreamsGroupHeartbeatRequestData request) ->
                         subscribes(request.groupId(), KafkaGroups.topics(request)));
-        add(ApiKeys.OFFSET_COMMIT, (OffsetCommitRequestData request) -> List.of(READ.group(request.groupId())));
+        add(
+                ApiKeys.OFFSET_COMMIT,
+                (OffsetCommitRequestData request) -> List.of(
+                        isReset(request) ? READ.offsetReset(request.groupId()) : READ.group(request.groupId())));
         add(ApiKeys.OFFSET_DELETE, (OffsetDeleteRequestData request) -> List.of(DELETE.group(request.groupId())));
         byEntry(
                 Errors.NONE,
@@ -206,6 +209,17 @@ final class KafkaPermissions {
 
     private static void byEntry(Errors notReady, ApiKeys... keys) {
         fixed(List.of(), notReady, keys);
+    }
+
+    /**
+     * Kafka's tools reset offsets with a commit that has neither a member nor leader epochs. Some consumers that assign
+     * their own partitions send the same.
+     */
+    private static boolean isReset(OffsetCommitRequestData request) {
+        return request.memberId().isEmpty()
+                && request.topics().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .anyMatch(partition -> partition.committedLeaderEpoch() < 0);
     }
 
     private static List<Permission> subscribes(String groupId, Stream<String> topics) {
