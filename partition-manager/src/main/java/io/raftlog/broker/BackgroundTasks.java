@@ -253,6 +253,7 @@ final class BackgroundTasks implements AutoCloseable {
         return node.tasks().create("impairment", () -> {
             impairment.update(new Impairment.Observation(
                     storage.epochs().writeLatencyMs(),
+                    liveness.schedulingDelayMs(),
                     liveness.heard().stream().collect(Collectors.toMap(id -> id, liveness::conditionOf)),
                     consensus.metadata().leaderId(),
                     consensus.freshness().lag().map(MetadataFreshness.Lag::age).orElse(Duration.ZERO)));

@@ -256,6 +256,7 @@ record Serving(
                         new NodeCondition(
                                 storage.space().low(),
                                 storage.epochs().writeLatencyMs(),
+                                consensus.impairment().schedulingDelayMs(),
                                 consensus.metadata().replicaLeaderId() == config.nodeId(),
                                 consensus.liveness().heard(),
                                 logs.damaged())));

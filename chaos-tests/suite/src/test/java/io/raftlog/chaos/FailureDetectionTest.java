@@ -14,6 +14,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.TopicDescription;
+import io.raftlog.fault.system.DutyCycle;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
@@ -130,6 +131,19 @@ class FailureDetectionTest {
         await().atMost(DEADLINE)
                 .untilAsserted(() -> assertThat(suspicionsOf(victim)).isEmpty());
         writeToAll();
+    }
+
+    @LongRunning("starts a cluster twice")
+    @Test
+    void aNodeThatLacksCpuTimeHandsItsLeadershipsOver() throws Exception {
+        int victim = leaders().get(0);
+        long pid = cluster.node(victim).pid().orElseThrow();
+
+        try (DutyCycle starved = DutyCycle.start(pid, Duration.ofMillis(15), Duration.ofMillis(135))) {
+            await().atMost(DEADLINE).untilAsserted(() -> assertThat(leaders()).doesNotContain(0, victim));
+            writeToAll();
+            assertThat(client.admin().describeCluster().join().toString()).contains("lacks CPU time");
+        }
     }
 
     private void writeToAll() throws Exception {

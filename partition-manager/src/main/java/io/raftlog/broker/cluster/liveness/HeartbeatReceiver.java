@@ -115,6 +115,7 @@ final class HeartbeatReceiver implements AutoCloseable {
                 new NodeCondition(
                         heartbeat.getDiskFull(),
                         heartbeat.getDiskLatencyMs(),
+                        heartbeat.getSchedulingDelayMs(),
                         heartbeat.getLeadsMetadata(),
                         Set.copyOf(heartbeat.getHeardList()),
                         heartbeat.getDamagedPartitionsList().stream()

@@ -73,6 +73,7 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
                 .putAllThrottledHolders(beat.producers().throttled())
                 .setDiskFull(beat.condition().diskFull())
                 .setDiskLatencyMs(beat.condition().diskLatencyMs())
+                .setSchedulingDelayMs(beat.condition().schedulingDelayMs())
                 .setLeadsMetadata(beat.condition().leadsMetadata())
                 .addAllHeard(beat.condition().heard());
         beat.condition().damaged().forEach(partition -> heartbeat.addDamagedPartitions(Protos.partitionId(partition)));

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -24,8 +25,12 @@ public final class Impairment {
     static final int STABLE_UPDATES = 6;
 
     private static final long MIN_SLOW_DISK_MS = 500;
-    private static final int SLOW_DISK_FACTOR = 4;
+    private static final long MIN_SCHEDULING_DELAY_MS = 50;
+    private static final int SLOWDOWN_FACTOR = 4;
     private static final Duration MAX_METADATA_LAG = Duration.ofSeconds(10);
+
+    /** For how many updates a node that was starved goes on reporting that delay: five minutes. */
+    static final int STARVATION_MEMORY_UPDATES = 600;
 
     /**
      * What this node knows.
@@ -35,33 +40,70 @@ public final class Impairment {
      * @param metadataLag for how long this node's metadata has been behind that of a peer
      */
     public record Observation(
-            long diskLatencyMs, Map<Integer, NodeCondition> peers, int metadataLeader, Duration metadataLag) {}
+            long diskLatencyMs,
+            long schedulingDelayMs,
+            Map<Integer, NodeCondition> peers,
+            int metadataLeader,
+            Duration metadataLag) {}
 
     private final int nodeId;
     private volatile Optional<String> reason = Optional.empty();
+    private volatile long reportedDelayMs;
     private int contradictions;
+    private long starvedDelayMs;
+    private long updatesSinceStarved = STARVATION_MEMORY_UPDATES;
 
     public Impairment(int nodeId) {
         this.nodeId = nodeId;
     }
 
     public void update(Observation now) {
-        Optional<String> found = slowDisk(now).or(() -> brokenLink(now.peers())).or(() -> staleMetadata(now));
+        Optional<String> starved = starved(now);
+        Optional<String> found = slowDisk(now)
+                .or(() -> starved)
+                .or(() -> brokenLink(now.peers()))
+                .or(() -> staleMetadata(now));
         if (found.isPresent() == reason.isPresent() || ++contradictions == STABLE_UPDATES) {
             reason = found;
             contradictions = 0;
         }
+        if (starved.isPresent() && reason.isPresent()) {
+            starvedDelayMs = now.schedulingDelayMs();
+            updatesSinceStarved = 0;
+        }
+        reportedDelayMs = Math.max(
+                now.schedulingDelayMs(), updatesSinceStarved++ < STARVATION_MEMORY_UPDATES ? starvedDelayMs : 0);
+    }
+
+    /**
+     * The {@link SchedulingDelay} to report to the peers. It stays high for a while after this node was starved. Otherwise a
+     * load that exhausts the CPU quota of whichever node leads would move from node to node.
+     */
+    public long schedulingDelayMs() {
+        return reportedDelayMs;
     }
 
     private static Optional<String> slowDisk(Observation now) {
+        return medianIfSlower(now, now.diskLatencyMs(), MIN_SLOW_DISK_MS, NodeCondition::diskLatencyMs)
+                .map(median -> "its disk is slow: a write takes " + now.diskLatencyMs() + " ms, and " + median
+                        + " ms on other nodes");
+    }
+
+    private static Optional<String> starved(Observation now) {
+        return medianIfSlower(now, now.schedulingDelayMs(), MIN_SCHEDULING_DELAY_MS, NodeCondition::schedulingDelayMs)
+                .map(median -> "it lacks CPU time: its timers are " + now.schedulingDelayMs() + " ms late, and "
+                        + median + " ms on other nodes");
+    }
+
+    /** The median of the peers, if this node's value exceeds both {@code minMs} and several times that median. */
+    private static Optional<Long> medianIfSlower(
+            Observation now, long ownMs, long minMs, Function<NodeCondition, Long> valueMs) {
         return now.peers().values().stream()
-                .map(NodeCondition::diskLatencyMs)
+                .map(valueMs)
                 .sorted()
                 .skip(now.peers().size() / 2)
                 .findFirst()
-                .filter(median -> now.diskLatencyMs() > Math.max(MIN_SLOW_DISK_MS, SLOW_DISK_FACTOR * median))
-                .map(median -> "its disk is slow: a write takes " + now.diskLatencyMs() + " ms, and " + median
-                        + " ms on other nodes");
+                .filter(median -> ownMs > Math.max(minMs, SLOWDOWN_FACTOR * median));
     }
 
     /** Both ends of a broken link are impaired, so the leaderships move to nodes that reach both. */
@@ -95,7 +137,7 @@ public final class Impairment {
                 .map(why -> new StatusNotice(
                         ErrorCode.NODE_IMPAIRED,
                         "node " + nodeId + " hands its leaderships over, because " + why,
-                        "check its disk and its network, and stop no other node meanwhile; it leads again when the cause is gone",
+                        "check its disk, its CPU and its network, and stop no other node meanwhile; it leads again when the cause is gone",
                         Severity.PROBLEM))
                 .toList();
     }

@@ -58,6 +58,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private final MetadataFreshness metadata;
     private final FailureDetector detector;
     private final PauseAwareClock clock;
+    private final SchedulingDelay delay = new SchedulingDelay(LivenessSettings.TICK, System.nanoTime());
     private final ScheduledThreadPoolExecutor thread;
     /**
      * The executor that starts elections. After {@link #close} it discards new tasks, which a late pre-vote response
@@ -103,7 +104,11 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         this.thread = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raftlog-liveness"));
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         long tickNanos = LivenessSettings.TICK.toNanos();
-        thread.scheduleWithFixedDelay(guarded(this::tick), tickNanos, tickNanos, TimeUnit.NANOSECONDS);
+        Runnable periodic = () -> {
+            delay.tick(System.nanoTime());
+            tick();
+        };
+        thread.scheduleWithFixedDelay(guarded(periodic), tickNanos, tickNanos, TimeUnit.NANOSECONDS);
     }
 
     /** Sets the nodes to monitor. The set may include this node, which is ignored. */
@@ -136,6 +141,11 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     /** A pre-vote request that names its receiver as the suspect serves as a ping. */
     private CompletableFuture<PreVoteResponse> ping(int node, Duration timeout) {
         return links.requestPreVotes(node, new PreVoteRequest(self, node, List.of()), timeout);
+    }
+
+    /** See {@link SchedulingDelay}. */
+    public long schedulingDelayMs() {
+        return delay.meanMs();
     }
 
     /** The state of the other nodes, in the order of their ids. */

@@ -4,16 +4,22 @@ import io.raftlog.model.PartitionId;
 import java.util.Set;
 
 /**
- * What a node reports in its heartbeats about its disk and its links.
+ * What a node reports in its heartbeats about its disk, its CPU and its links.
  *
  * <p>Immutable.
  *
  * @param diskFull whether the free space is below {@code disk.free.min.bytes}
  * @param diskLatencyMs how long the last durable write of a small file took, or has taken so far
+ * @param schedulingDelayMs see {@link Impairment#schedulingDelayMs}
  * @param heard the nodes whose heartbeats it receives
  * @param damaged the partitions whose replica on the node is damaged
  */
 public record NodeCondition(
-        boolean diskFull, long diskLatencyMs, boolean leadsMetadata, Set<Integer> heard, Set<PartitionId> damaged) {
-    public static final NodeCondition UNKNOWN = new NodeCondition(false, 0, false, Set.of(), Set.of());
+        boolean diskFull,
+        long diskLatencyMs,
+        long schedulingDelayMs,
+        boolean leadsMetadata,
+        Set<Integer> heard,
+        Set<PartitionId> damaged) {
+    public static final NodeCondition UNKNOWN = new NodeCondition(false, 0, 0, false, Set.of(), Set.of());
 }

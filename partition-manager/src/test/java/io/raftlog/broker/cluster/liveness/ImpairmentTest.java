@@ -45,13 +45,49 @@ class ImpairmentTest {
         assertThat(impairment.reason()).get().asString().contains("no heartbeats from node 5");
     }
 
+    @ParameterizedTest
+    @CsvSource({"100, 0, true", "500, 0, true", "1000, 0, true", "500, 400, false", "10, 0, false"})
+    void aNodeThatRunsForATenthOfEachPeriodIsStarvedUnlessItsPeersAreToo(int periodMs, long peersMs, boolean impaired) {
+        var delay = new SchedulingDelay(Duration.ofMillis(25), 0);
+        for (long ms = 0; ms < 5_000; ) {
+            ms += 25;
+            ms += ms % periodMs < periodMs / 10 ? 0 : periodMs - ms % periodMs;
+            delay.tick(ms * 1_000_000);
+        }
+
+        observeDelay(impairment, Impairment.STABLE_UPDATES, delay.meanMs(), peersMs);
+
+        assertThat(impairment.reason().isPresent()).isEqualTo(impaired);
+    }
+
+    @Test
+    void aLoadThatStarvesEachLeaderIsNotPassedOn() {
+        var successor = new Impairment(2);
+        observeDelay(impairment, Impairment.STABLE_UPDATES, 90, 0);
+        observeDelay(impairment, Impairment.STABLE_UPDATES, 0, 90);
+        assertThat(impairment.reason()).isEmpty();
+
+        observeDelay(successor, Impairment.STABLE_UPDATES, 90, impairment.schedulingDelayMs());
+        assertThat(successor.reason()).isEmpty();
+
+        observeDelay(impairment, Impairment.STARVATION_MEMORY_UPDATES, 0, 90);
+        assertThat(impairment.schedulingDelayMs()).isZero();
+    }
+
+    private static void observeDelay(Impairment node, int times, long ownMs, long peerMs) {
+        Map<Integer, NodeCondition> peers = Map.of(3, new NodeCondition(false, 1, peerMs, false, Set.of(), Set.of()));
+        for (int i = 0; i < times; i++) {
+            node.update(new Impairment.Observation(1, ownMs, peers, 3, Duration.ZERO));
+        }
+    }
+
     private static NodeCondition peer(long diskLatencyMs, Integer... heard) {
-        return new NodeCondition(false, diskLatencyMs, false, Set.of(heard), Set.of());
+        return new NodeCondition(false, diskLatencyMs, 0, false, Set.of(heard), Set.of());
     }
 
     private void observe(int times, long diskLatencyMs, Map<Integer, NodeCondition> peers) {
         for (int i = 0; i < times; i++) {
-            impairment.update(new Impairment.Observation(diskLatencyMs, peers, 2, Duration.ZERO));
+            impairment.update(new Impairment.Observation(diskLatencyMs, 0, peers, 2, Duration.ZERO));
         }
     }
 }
