@@ -202,8 +202,13 @@ final class BackgroundTasks implements AutoCloseable {
                 }),
                 Trait.NEEDS_REGISTRATION,
                 Trait.BALANCES);
-        ReplicaMover mover =
-                new ReplicaMover(nodeId, groups, consensus.reports()::report, transfer, consensus.liveness()::suspects);
+        ReplicaMover mover = new ReplicaMover(
+                nodeId,
+                groups,
+                consensus.reports()::report,
+                transfer,
+                consensus.liveness()::suspects,
+                serving.metadata()::freshImage);
         add(
                 node.tasks().create("replica-mover", () -> mover.run(images.latest())),
                 Trait.NEEDS_REGISTRATION,

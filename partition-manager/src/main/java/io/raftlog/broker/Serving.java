@@ -103,6 +103,7 @@ record Serving(
         ServingGate gate,
         NodeReadiness readiness,
         NodeReports nodeReports,
+        MetadataAccess metadata,
         FetchHandler fetch,
         Map<String, NodeAddress> clientAddresses,
         Map<String, NodeAddress> kafkaAddresses,
@@ -212,7 +213,7 @@ record Serving(
                 .ifPresent(monitoring -> monitoring.serve(
                         gate, readiness, handlers, storage, node.budgetWatch(), shared.logins(), node.authorizer()));
         return new Serving(
-                gate, readiness, nodeReports, handlers.fetch(), clientAddresses, kafkaAddresses, incarnation);
+                gate, readiness, nodeReports, metadata, handlers.fetch(), clientAddresses, kafkaAddresses, incarnation);
     }
 
     /** The advertised address of the default gRPC listener, which is the node's address in the metadata. */

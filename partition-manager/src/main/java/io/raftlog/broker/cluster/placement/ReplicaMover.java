@@ -21,8 +21,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,13 +47,28 @@ public final class ReplicaMover {
     private final Consumer<Command> reports;
     private final Duration contactTimeout;
     private final IntPredicate suspected;
+    private final Supplier<CompletableFuture<MetadataImage>> freshImages;
     private final JoinReadiness joinReadiness;
     /** The last message logged for each group, so that retries do not repeat it. */
     private final Map<UUID, String> lastLogged = new HashMap<>();
 
-    /** @param contactTimeout a follower counts as alive if it responded within this time */
+    /** The term of each group that this node led when the pass began. */
+    private final Map<UUID, Long> ledTerms = new HashMap<>();
+    /** The metadata as of some moment in this pass; null until a change needs it. */
+    private @Nullable CompletableFuture<MetadataImage> fresh;
+
+    /**
+     * @param contactTimeout a follower counts as alive if it responded within this time
+     * @param freshImages reads the metadata linearizably, with a timeout
+     */
     public ReplicaMover(
-            int nodeId, RaftGroups groups, Consumer<Command> reports, Duration contactTimeout, IntPredicate suspected) {
+            int nodeId,
+            RaftGroups groups,
+            Consumer<Command> reports,
+            Duration contactTimeout,
+            IntPredicate suspected,
+            Supplier<CompletableFuture<MetadataImage>> freshImages) {
+        this.freshImages = freshImages;
         this.suspected = suspected;
         this.nodeId = nodeId;
         this.groups = groups;
@@ -62,6 +80,12 @@ public final class ReplicaMover {
     /** Advances every reassignment. Returns the delay before the next run. */
     public Duration run(MetadataImage image) {
         Map<PartitionId, Reassignment> reassignments = image.membership().reassignments();
+        fresh = null;
+        ledTerms.clear();
+        reassignments
+                .keySet()
+                .forEach(partition ->
+                        ledTerm(partition.asUuid()).ifPresent(term -> ledTerms.put(partition.asUuid(), term)));
         reassignments.values().forEach(step -> advance(step, image));
         lastLogged.keySet().removeIf(group -> !reassignments.containsKey(PartitionId.fromUuid(group)));
         return reassignments.isEmpty() ? IDLE_INTERVAL : ACTIVE_INTERVAL;
@@ -167,7 +191,7 @@ public final class ReplicaMover {
     /** Waits for all wanted nodes, so that a group does not stay at two voters because the third node is away. */
     private void change(UUID group, List<Integer> wanted, Set<Integer> now, Reassignment step, MetadataImage image) {
         Optional<List<RaftMember>> members = members(wanted, image);
-        if (members.isEmpty() || !joinReadiness.areReady(group, members.get(), now)) {
+        if (members.isEmpty() || !joinReadiness.areReady(group, members.get(), now) || !isCurrent(step)) {
             return;
         }
         List<Integer> voters = nextVoters(wanted, now);
@@ -181,6 +205,27 @@ public final class ReplicaMover {
                         failure.toString());
             }
         });
+    }
+
+    /**
+     * Whether the step is still wanted. This node's metadata may lag, and an earlier leader may have reported the step as
+     * cancelled. Nothing would undo a change after that report.
+     */
+    private boolean isCurrent(Reassignment step) {
+        UUID group = step.partition().asUuid();
+        fresh = fresh == null ? freshImages.get() : fresh;
+        return fresh.handle((image, failure) -> failure == null
+                                && image.membership()
+                                        .reassignment(step.partition())
+                                        .equals(Optional.of(step)))
+                        .join()
+                && ledTerm(group)
+                        .filter(term -> term.equals(ledTerms.get(group)))
+                        .isPresent();
+    }
+
+    private Optional<Long> ledTerm(UUID group) {
+        return groups.status(group).filter(RaftGroupStatus::leaderReady).map(RaftGroupStatus::term);
     }
 
     /**
