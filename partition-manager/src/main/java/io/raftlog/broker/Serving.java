@@ -253,7 +253,6 @@ record Serving(
                         clientAddresses,
                         Format.NEWEST_LEVEL,
                         storage.state().producers().pressure(),
-                        storage.state().fullPartitions(),
                         new NodeCondition(
                                 storage.space().low(),
                                 storage.epochs().writeLatencyMs(),
@@ -558,7 +557,6 @@ record Serving(
                 (partition, producerId) -> storage.state()
                         .transactionRefusal(
                                 storage.replicas(),
-                                consensus.liveness()::isFull,
                                 partition,
                                 producerId,
                                 node.images()

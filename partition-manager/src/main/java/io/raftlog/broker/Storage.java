@@ -9,7 +9,6 @@ import io.raftlog.broker.storage.DirectoryEpochs;
 import io.raftlog.broker.storage.DiskSpaceGuard;
 import io.raftlog.broker.storage.Generation;
 import io.raftlog.broker.storage.HaltHistory;
-import io.raftlog.broker.storage.HeldBytes;
 import io.raftlog.broker.storage.NativeCodecs;
 import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.broker.storage.OpenReplicas;
@@ -26,12 +25,9 @@ import io.raftlog.partition.PartitionReplica;
 import io.raftlog.raft.FailStop;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * The storage components of a node: its data directory, the replicas in it, and its disk space.
@@ -93,28 +89,19 @@ record Storage(
                     return INDEX_BUDGET_INTERVAL;
                 }))
                 .wake();
-        watch(
-                node,
-                HeapShare.PRODUCERS,
-                state.producers()::held,
-                "reuse producers instead of starting new ones, or raise the heap on every node");
-        watch(
-                node,
-                HeapShare.ABORTED_TRANSACTIONS,
-                state::abortedBytes,
-                "delete old records with raftlog topic trim, or raise the heap on every node");
+        node.measure(HeapShare.PRODUCERS, () -> state.producers().held().total());
+        node.budgetWatch()
+                .add(() -> state.producers()
+                        .held()
+                        .pressure(
+                                HeapShare.PRODUCERS,
+                                id -> node.images().latest().topic(id).map(topic -> topic.name()),
+                                "reuse producers instead of starting new ones, or raise the heap on every node"));
         node.watch(
                 HeapShare.SEGMENTS,
                 () -> ReplicaStateLimits.segmentBytes(replicas),
                 "raise segment.bytes and segment.ms of topics with many segments, or raise the heap");
         var epochs = new DirectoryEpochs(new LocalDisk(), directory.raft(), directory.hasData());
         return new Storage(directory, generation, epochs, halts, failStop, space, replicas, state);
-    }
-
-    private static void watch(NodeContext node, HeapShare share, Supplier<HeldBytes> held, String hint) {
-        node.measure(share, () -> held.get().total());
-        Function<UUID, Optional<String>> topicNames =
-                id -> node.images().latest().topic(id).map(topic -> topic.name());
-        node.budgetWatch().add(() -> held.get().pressure(share, topicNames, hint));
     }
 }

@@ -55,10 +55,8 @@ public enum HeapShare {
 
     /** The heap for the Java objects of replicas, and for the entries of their Raft logs. */
     REPLICAS(63, 13),
-    /** The heap for the Java objects of log segments, and for their offset and time indexes. */
-    SEGMENTS(4, 3),
-    /** The indexes of aborted transactions. */
-    ABORTED_TRANSACTIONS(4, 1.5),
+    /** The heap for the Java objects of log segments, and for their indexes. */
+    SEGMENTS(8, 4.5),
     PRODUCERS(13, 6),
     /** Consumer groups and their members. */
     GROUPS(22, 7),

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -73,6 +74,20 @@ final class LogReader {
             // later aborted transactions, and a lagging consumer would need quadratic time to catch up.
             long end = range.segment().offsetAt(range.position() + range.length(), limit, lastStableOffset);
             return snapshot.abortedIn(offset, end);
+        });
+    }
+
+    /** See {@link PartitionLog#abortedIn}. */
+    List<AbortedTransaction> abortedIn(long from, long to) throws IOException {
+        return read(snapshot -> snapshot.abortedIn(from, to));
+    }
+
+    /** See {@link PartitionLog#abortMarkerFrom}. */
+    Optional<Long> abortMarkerFrom(long offset, int skipped) throws IOException {
+        return read(snapshot -> {
+            var seen = new AtomicInteger();
+            return snapshot.firstAborted(offset, entry -> seen.getAndIncrement() == skipped)
+                    .map(AbortedTransaction::lastOffset);
         });
     }
 

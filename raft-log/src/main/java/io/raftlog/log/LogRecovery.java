@@ -299,6 +299,7 @@ final class LogRecovery {
             indexes.truncateTo(
                     bytes,
                     durableBelow,
+                    new TransactionIndex.Source(files.transactionIndex(), disk::open),
                     from -> new BatchCursor(file, files.log(), from, bytes, BatchCursor.STEP_WINDOW_BYTES));
             return new Segment(files, file, indexes, bytes).containsMaxTimestamp(bytes)
                     ? Optional.of(new DurablePrefix(indexes, bytes, durableBelow))

@@ -1,8 +1,10 @@
 package io.raftlog.log;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.LongStream;
+import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * A point-in-time view of a partition log: its segments and the number of valid bytes in the active segment.
@@ -59,19 +61,29 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
      * The aborted transactions that overlap the offsets from {@code from} (inclusive) to {@code to} (exclusive). The
      * range must lie below the last stable offset.
      */
-    List<AbortedTransaction> abortedIn(long from, long to) {
+    List<AbortedTransaction> abortedIn(long from, long to) throws IOException {
         List<AbortedTransaction> found = new ArrayList<>();
-        for (Segment segment : segments.subList(indexOf(from), segments.size())) {
-            if (segment.abortedIn(from, to, found::add)) {
-                break;
+        firstAborted(from, entry -> {
+            if (entry.firstOffset() < to) {
+                found.add(entry);
             }
-        }
+            return entry.lastStableOffset() >= to;
+        });
         return found;
     }
 
-    LongStream abortMarkersFrom(long offset) {
-        return segments.subList(indexOf(offset), segments.size()).stream()
-                .flatMapToLong(segment -> segment.indexes().transactions().markersFrom(offset));
+    /** Tests the transactions whose abort markers are at or after an offset, in their order, until one matches. */
+    Optional<AbortedTransaction> firstAborted(long from, Predicate<AbortedTransaction> matches) throws IOException {
+        for (Segment segment : segments.subList(indexOf(from), segments.size())) {
+            try (TransactionIndex.Cursor cursor = segment.abortedFrom(from)) {
+                for (AbortedTransaction entry = cursor.next(); entry != null; entry = cursor.next()) {
+                    if (matches.test(entry)) {
+                        return Optional.of(entry);
+                    }
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     /** Whether there is an abort marker in the segment that contains this offset, or in a later segment. */

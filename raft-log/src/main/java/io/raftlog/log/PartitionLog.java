@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import java.util.stream.LongStream;
 
 /**
  * A partition's records on disk: record batches in segment files with sparse indexes.
@@ -100,17 +99,11 @@ public final class PartitionLog implements Closeable {
         return view.segments().size();
     }
 
-    /** The heap bytes used by the indexes of aborted transactions. */
-    public long abortedBytes() {
-        return view.segments().stream()
-                .mapToLong(segment -> segment.indexes().transactions().heapBytes())
-                .sum();
-    }
-
-    /** The heap bytes used by the offset and time indexes. */
+    /** The heap bytes used by the indexes. */
     public long indexBytes() {
         return view.segments().stream()
-                .mapToLong(segment -> segment.indexes().sparseBytes())
+                .mapToLong(segment -> segment.indexes().sparseBytes()
+                        + segment.indexes().transactions().heapBytes())
                 .sum();
     }
 
@@ -294,16 +287,13 @@ public final class PartitionLog implements Closeable {
      * Returns the aborted transactions that overlap the offsets from {@code from} (inclusive) to {@code to}
      * (exclusive). The range must lie below the last stable offset.
      */
-    public List<AbortedTransaction> abortedIn(long from, long to) {
-        return view.abortedIn(from, to);
+    public List<AbortedTransaction> abortedIn(long from, long to) throws IOException {
+        return reader.abortedIn(from, to);
     }
 
-    /**
-     * Returns the offsets of the abort markers at or after {@code offset}, in ascending order. They are decoded as the
-     * stream is consumed.
-     */
-    public LongStream abortMarkersFrom(long offset) {
-        return view.abortMarkersFrom(offset);
+    /** Returns the offset of the abort marker that follows the first {@code skipped} ones at or after {@code offset}. */
+    public Optional<Long> abortMarkerFrom(long offset, int skipped) throws IOException {
+        return reader.abortMarkerFrom(offset, skipped);
     }
 
     /** A snapshot of the log for compaction. The log may change afterwards. */

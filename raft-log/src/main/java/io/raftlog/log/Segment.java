@@ -4,6 +4,7 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.FileCache.CachedFile;
+import io.raftlog.log.disk.FileCache.FileGoneException;
 import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
@@ -13,7 +14,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.function.LongToIntFunction;
 
 /**
@@ -140,7 +140,10 @@ public final class Segment {
         file.truncate(position);
         file.force();
         indexes.truncateTo(
-                position, offset, from -> new BatchCursor(file, path(), from, position, BatchCursor.STEP_WINDOW_BYTES));
+                position,
+                offset,
+                transactionFile(),
+                from -> new BatchCursor(file, path(), from, position, BatchCursor.STEP_WINDOW_BYTES));
         sizeBytes = position;
         firstTimestamp = UNKNOWN;
     }
@@ -157,9 +160,13 @@ public final class Segment {
 
     // The following methods are called by the threads that read the log.
 
-    /** See {@link TransactionIndex#overlapping}. The caller need not {@link #retain} the segment. */
-    boolean abortedIn(long from, long to, Consumer<AbortedTransaction> found) {
-        return indexes.transactions().overlapping(from, to, found);
+    /** See {@link TransactionIndex#from}. The caller need not {@link #retain} the segment. */
+    TransactionIndex.Cursor abortedFrom(long offset) throws IOException {
+        return indexes.transactions().from(offset, transactionFile());
+    }
+
+    private TransactionIndex.Source transactionFile() {
+        return new TransactionIndex.Source(files.transactionIndex(), file::openSibling);
     }
 
     /**
@@ -320,8 +327,17 @@ public final class Segment {
 
     /** See {@link PinnedLog#verify}. The segment must have at least one batch below {@code limit}. */
     boolean verify(int limit, LongToIntFunction epochAt, IoThrottle throttle) throws IOException {
-        BatchCursor cursor = scanFrom(baseOffset(), limit);
-        TransactionIndex markers = new TransactionIndex();
+        try (TransactionIndex.Cursor indexed = abortedFrom(0)) {
+            return verify(scanFrom(baseOffset(), limit), indexed, epochAt, throttle);
+        } catch (FileGoneException deleted) {
+            return true;
+        }
+    }
+
+    private boolean verify(
+            BatchCursor cursor, TransactionIndex.Cursor indexed, LongToIntFunction epochAt, IoThrottle throttle)
+            throws IOException {
+        long indexPosition = 0;
         while (cursor.next()) {
             if (!throttle.acquire(cursor.header().sizeInBytes())) {
                 return false;
@@ -331,11 +347,17 @@ public final class Segment {
             if (cursor.header().maxTimestamp() > maxTimestamp()) {
                 throw damagedIndex(files.timeIndex(), 0, "timestamps");
             }
-            Optional.ofNullable(cursor.span().aborted()).ifPresent(markers::add);
+            AbortedTransaction aborted = cursor.span().aborted();
+            if (aborted != null) {
+                if (!aborted.equals(indexed.next())) {
+                    throw damagedIndex(files.transactionIndex(), indexPosition, "markers");
+                }
+                indexPosition += TransactionIndex.ENTRY_BYTES;
+            }
         }
-        long differsAt = indexes.transactions().mismatchBelow(cursor.nextOffset(), markers);
-        if (differsAt >= 0) {
-            throw damagedIndex(files.transactionIndex(), differsAt, "markers");
+        AbortedTransaction extra = indexed.next();
+        if (extra != null && extra.lastOffset() < cursor.nextOffset()) {
+            throw damagedIndex(files.transactionIndex(), indexPosition, "markers");
         }
         return true;
     }

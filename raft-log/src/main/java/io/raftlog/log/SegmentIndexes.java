@@ -7,10 +7,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A segment's indexes. They are kept in memory, and written to files when the segment is sealed or closed. Each
+ * A segment's indexes. They are written to files when the segment is sealed or closed. Each
  * checkpoint of the partition also writes the index entries below the checkpoint's offset. Each file is written under a
  * temporary name first.
  *
@@ -208,15 +210,15 @@ public final class SegmentIndexes {
      * @param tail reads the remaining batches from {@link #lastPosition} on, to find timestamps that the time index
      *     does not cover
      */
-    void truncateTo(int position, long offset, Tail tail) throws IOException {
+    void truncateTo(int position, long offset, TransactionIndex.Source source, Tail tail) throws IOException {
         synchronized (this) {
             saved = false;
+            transactions.truncateTo(offset, source);
         }
         synchronized (entriesLock) {
             offsets.truncateTo(position);
             times.truncateTo(offset);
         }
-        transactions.truncateTo(offset);
         // Readers must never see less than the largest timestamp of the remaining batches.
         long largest = times.lastTimestamp();
         maxTimestampOffset = times.lastOffset();
@@ -271,7 +273,10 @@ public final class SegmentIndexes {
     private void saveTransactionsBelow(long offset, Disk disk, SegmentFiles files) throws IOException {
         if (transactionsSaved || !transactions.isEmpty()) {
             transactionsSaved = true;
-            write(disk, files.transactionIndex(), file -> transactions.writeBelow(offset, file));
+            var source = new TransactionIndex.Source(files.transactionIndex(), disk::open);
+            var evict = new AtomicReference<Runnable>();
+            write(disk, source.path(), file -> evict.set(transactions.writeBelow(offset, source, file)));
+            Objects.requireNonNull(evict.get()).run();
             disk.syncDirectory(files.directory());
         }
     }

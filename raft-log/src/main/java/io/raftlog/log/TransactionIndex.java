@@ -1,279 +1,269 @@
 package io.raftlog.log;
 
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.DiskFile;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Consumer;
-import java.util.stream.LongStream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The aborted transactions whose markers are in a segment, in the order of the markers.
  *
- * <p>In the heap an entry is four varints, which usually take 4 to 10 bytes together. Entries are grouped into blocks.
- * Except in the first entry of a block, the marker offset and the producer id are stored as deltas from the previous
- * entry. The file has Kafka's layout, and is read and written in chunks.
+ * <p>The file has Kafka's layout. Once it has a full page of entries, the heap keeps only the last marker and the CRC of that
+ * page. So a log can have any number of aborted transactions, and a page that is damaged while the log is open is detected.
  *
- * <p>Safe for a single writer and concurrent readers.
+ * <p>Thread-safe, but the file may be written by only one thread at a time.
  */
 final class TransactionIndex {
     static final int ENTRY_BYTES = Short.BYTES + 4 * Long.BYTES;
+    static final int PAGE_ENTRIES = 256;
 
+    private static final int PAGE_BYTES = PAGE_ENTRIES * ENTRY_BYTES;
     private static final short VERSION = 0;
-    private static final int BLOCK_ENTRIES = 64;
-    private static final int CHUNK_BYTES = 2_048 * ENTRY_BYTES;
-    private static final int MAX_PACKED_BYTES = 4 * 10;
-    private static final Entries NONE = new Entries(new byte[0], 0, new int[0], 0, 0, 0);
 
-    private volatile Entries entries = NONE;
+    /** The index file, and how to open it. */
+    record Source(Path path, Opener opener) {}
+
+    interface Opener {
+        DiskFile open(Path path) throws IOException;
+    }
+
+    /** The last marker offset and the CRC of each page that is only in the file. */
+    @SuppressWarnings("ArrayRecordComponent") // The arrays never change, and instances are compared by identity.
+    private record Pages(long[] lastOffsets, int[] crcs) {
+        static final Pages NONE = new Pages(new long[0], new int[0]);
+
+        int count() {
+            return crcs.length;
+        }
+
+        /** The first page with a marker at or after the offset; {@link #count} if there is none. */
+        int ceiling(long offset) {
+            int found = Arrays.binarySearch(lastOffsets, offset);
+            return found >= 0 ? found : -found - 1;
+        }
+
+        Pages first(int count) {
+            return new Pages(Arrays.copyOf(lastOffsets, count), Arrays.copyOf(crcs, count));
+        }
+
+        Pages with(long lastOffset, ByteBuffer page) {
+            Pages more = first(count() + 1);
+            more.lastOffsets[count()] = lastOffset;
+            more.crcs[count()] = crcOf(page);
+            return more;
+        }
+    }
+
+    /** @param tail the entries after the pages */
+    private record State(Pages pages, PackedTransactions tail) {}
+
+    private volatile State state = new State(Pages.NONE, PackedTransactions.NONE);
 
     /**
      * Reads an index file. Returns empty if the file is malformed, for example if its marker offsets do not ascend or
      * lie outside the segment.
      */
     static Optional<TransactionIndex> read(DiskFile file, long baseOffset, long nextOffset) throws IOException {
-        long size = file.size();
-        if (size % ENTRY_BYTES != 0) {
-            return Optional.empty();
+        Pages pages = Pages.NONE;
+        ByteBuffer page = ByteBuffer.allocate(PAGE_BYTES);
+        for (long last = baseOffset - 1; ; pages = pages.with(last, page)) {
+            file.read(page.clear(), (long) pages.count() * PAGE_BYTES);
+            PackedTransactions entries = PackedTransactions.NONE;
+            for (page.flip(); page.hasRemaining(); ) {
+                AbortedTransaction entry = decode(page);
+                if (entry == null || entry.lastOffset() <= last || entry.lastOffset() >= nextOffset) {
+                    return Optional.empty();
+                }
+                entries = entries.with(entry);
+                last = entry.lastOffset();
+            }
+            if (entries.count() < PAGE_ENTRIES) {
+                var index = new TransactionIndex();
+                index.state = new State(pages, entries);
+                return Optional.of(index);
+            }
         }
-        TransactionIndex index = new TransactionIndex();
-        ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(size, CHUNK_BYTES));
-        for (long position = 0, last = baseOffset - 1; position < size; position += ENTRY_BYTES) {
-            if (position % CHUNK_BYTES == 0) {
-                file.read(bytes.clear(), position);
-                bytes.flip();
-            }
-            if (bytes.remaining() < ENTRY_BYTES) {
-                return Optional.empty();
-            }
-            short version = bytes.getShort();
-            long producerId = bytes.getLong();
-            long firstOffset = bytes.getLong();
-            long lastOffset = bytes.getLong();
-            long lastStableOffset = bytes.getLong();
-            if (version != VERSION
-                    || producerId < 0
-                    || firstOffset < 0
-                    || firstOffset > lastOffset
-                    || lastOffset <= last
-                    || lastOffset >= nextOffset) {
-                return Optional.empty();
-            }
-            index.add(new AbortedTransaction(producerId, firstOffset, lastOffset, lastStableOffset));
-            last = lastOffset;
-        }
-        return Optional.of(index);
     }
 
-    /** Writes to an empty file all entries whose markers are below {@code offset}. */
-    void writeBelow(long offset, DiskFile file) throws IOException {
-        Entries all = entries;
-        ByteBuffer bytes = ByteBuffer.allocate((int) Math.min((long) all.count * ENTRY_BYTES, CHUNK_BYTES));
-        long position = 0;
-        for (Cursor entry = new Cursor(all, 0); entry.nextBelow(offset); ) {
-            if (!bytes.hasRemaining()) {
-                file.write(List.of(bytes.flip()), position);
-                position += CHUNK_BYTES;
-                bytes.clear();
-            }
-            bytes.putShort(VERSION)
-                    .putLong(entry.producerId)
-                    .putLong(entry.firstOffset)
-                    .putLong(entry.lastOffset)
-                    .putLong(entry.lastStableOffset);
+    /** Returns null if the entry is malformed. */
+    private static @Nullable AbortedTransaction decode(ByteBuffer bytes) {
+        if (bytes.remaining() < ENTRY_BYTES || bytes.getShort() != VERSION) {
+            return null;
         }
-        file.write(List.of(bytes.flip()), position);
+        long producerId = bytes.getLong();
+        long firstOffset = bytes.getLong();
+        long lastOffset = bytes.getLong();
+        return producerId < 0 || firstOffset < 0 || firstOffset > lastOffset
+                ? null
+                : new AbortedTransaction(producerId, firstOffset, lastOffset, bytes.getLong());
+    }
+
+    private static int crcOf(ByteBuffer page) {
+        var crc = new CRC32C();
+        crc.update(page.array(), 0, PAGE_BYTES);
+        return (int) crc.getValue();
     }
 
     /**
-     * Compares this index with {@code other}, below {@code offset}. Returns the file position of the first entry that
-     * differs, or -1 if none does.
+     * Writes the next version of the file. It has the entries whose markers are below {@code offset}, and any later ones that
+     * are not in the heap. The index must not be truncated below that offset meanwhile.
+     *
+     * @param target an empty file
+     * @return what must be run once {@code target} has replaced the file; it drops the new pages from the heap
      */
-    long mismatchBelow(long offset, TransactionIndex other) {
-        Cursor ours = new Cursor(entries, 0);
-        Cursor theirs = new Cursor(other.entries, 0);
-        for (long position = 0; ; position += ENTRY_BYTES) {
-            boolean found = ours.nextBelow(offset);
-            if (found != theirs.nextBelow(offset)
-                    || (found && !ours.transaction().equals(theirs.transaction()))) {
-                return position;
+    Runnable writeBelow(long offset, Source source, DiskFile target) throws IOException {
+        try (Cursor old = from(0, source)) {
+            Pages before = old.state.pages;
+            ByteBuffer page = ByteBuffer.allocate(PAGE_BYTES);
+            for (int i = 0; i < before.count(); i++) {
+                // A damaged page is copied too. Its readers report it, and the replica is then rebuilt.
+                old.file().read(page.clear(), (long) i * PAGE_BYTES);
+                target.write(List.of(page.flip()), (long) i * PAGE_BYTES);
             }
-            if (!found) {
-                return -1;
+            Pages pages = before;
+            page.clear();
+            while (old.tail.nextBelow(offset)) {
+                AbortedTransaction entry = old.tail.transaction();
+                page.putShort(VERSION)
+                        .putLong(entry.producerId())
+                        .putLong(entry.firstOffset())
+                        .putLong(entry.lastOffset())
+                        .putLong(entry.lastStableOffset());
+                if (!page.hasRemaining()) {
+                    target.write(List.of(page.flip()), (long) pages.count() * PAGE_BYTES);
+                    pages = pages.with(entry.lastOffset(), page.clear());
+                }
             }
+            target.write(List.of(page.flip()), (long) pages.count() * PAGE_BYTES);
+            Pages after = pages;
+            return () -> evict(after, (after.count() - before.count()) * PAGE_ENTRIES);
+        }
+    }
+
+    private synchronized void evict(Pages pages, int entries) {
+        if (entries > 0) {
+            state = new State(pages, state.tail.slice(entries, Long.MAX_VALUE));
         }
     }
 
     boolean isEmpty() {
-        return entries.count == 0;
+        State now = state;
+        return now.pages.count() == 0 && now.tail.count() == 0;
     }
 
-    void add(AbortedTransaction transaction) {
-        entries = entries.with(transaction);
-    }
-
-    /**
-     * Passes each transaction that overlaps a range of offsets to {@code found}.
-     *
-     * @return true if later segments need not be searched
-     */
-    boolean overlapping(long from, long to, Consumer<AbortedTransaction> found) {
-        for (Cursor entry = entries.before(from); entry.next(); ) {
-            if (entry.lastOffset >= from) {
-                if (entry.firstOffset < to) {
-                    found.accept(entry.transaction());
-                }
-                if (entry.lastStableOffset >= to) {
-                    return true;
-                }
-            }
-        }
-        return false;
-    }
-
-    /** The offsets of the markers at or after {@code offset}. */
-    LongStream markersFrom(long offset) {
-        Cursor entry = entries.before(offset);
-        return LongStream.generate(() -> entry.next() ? entry.lastOffset : -1)
-                .takeWhile(marker -> marker >= 0)
-                .filter(marker -> marker >= offset);
+    synchronized void add(AbortedTransaction transaction) {
+        state = new State(state.pages, state.tail.with(transaction));
     }
 
     long heapBytes() {
-        Entries all = entries;
-        return all.bytes.length + (long) Integer.BYTES * all.blocks.length;
+        State now = state;
+        return now.tail.heapBytes() + (long) (Long.BYTES + Integer.BYTES) * now.pages.count();
     }
 
-    /** Removes the transactions whose markers are at or beyond an offset. */
-    void truncateTo(long offset) {
-        Entries all = entries;
-        if (all.count > 0 && all.lastOffset >= offset) {
-            // Copy the remaining entries instead of truncating in place, because readers may still use the old arrays.
-            Entries kept = NONE;
-            for (Cursor entry = new Cursor(all, 0); entry.nextBelow(offset); ) {
-                kept = kept.with(entry.transaction());
-            }
-            entries = kept;
+    /** Removes the transactions whose markers are at or beyond an offset. The file keeps them until it is written again. */
+    synchronized void truncateTo(long offset, Source source) throws IOException {
+        int page = state.pages.ceiling(offset);
+        if (page == state.pages.count()) {
+            state = new State(state.pages, state.tail.slice(0, offset));
+            return;
         }
+        PackedTransactions kept = PackedTransactions.NONE;
+        try (Cursor cursor = from(page == 0 ? 0 : state.pages.lastOffsets[page - 1] + 1, source)) {
+            for (var entry = cursor.next(); entry != null && entry.lastOffset() < offset; entry = cursor.next()) {
+                kept = kept.with(entry);
+            }
+        }
+        state = new State(state.pages.first(page), kept);
     }
 
     /**
-     * A snapshot of the entries. A later snapshot may share the arrays, but writes only beyond the part that this
-     * snapshot uses.
+     * Returns the transactions whose markers are at or after an offset. The caller must close the cursor.
+     *
+     * @throws CorruptLogException if the file is needed and missing
      */
-    private static final class Entries {
-        private final byte[] bytes;
-        private final int length;
-        /** The position of each block in {@link #bytes}. */
-        private final int[] blocks;
-
-        private final int count;
-        // The last entry's marker offset and producer id.
-        private final long lastOffset;
-        private final long producerId;
-
-        Entries(byte[] bytes, int length, int[] blocks, int count, long lastOffset, long producerId) {
-            this.bytes = bytes;
-            this.length = length;
-            this.blocks = blocks;
-            this.count = count;
-            this.lastOffset = lastOffset;
-            this.producerId = producerId;
-        }
-
-        Entries with(AbortedTransaction added) {
-            byte[] target = bytes.length - length < MAX_PACKED_BYTES
-                    ? Arrays.copyOf(bytes, length + length / 8 + MAX_PACKED_BYTES)
-                    : bytes;
-            int block = count / BLOCK_ENTRIES;
-            int[] starts = block == blocks.length ? Arrays.copyOf(blocks, block + block / 8 + 1) : blocks;
-            boolean first = count % BLOCK_ENTRIES == 0;
-            if (first) {
-                starts[block] = length;
+    @SuppressWarnings("ReferenceEquality") // See Pages.
+    Cursor from(long offset, Source source) throws IOException {
+        while (true) {
+            State now = state;
+            if (now.pages.ceiling(offset) == now.pages.count()) {
+                return new Cursor(now, offset, source.path, null);
             }
-            int end = write(target, length, added.lastOffset() - (first ? 0 : lastOffset));
-            end = write(target, end, added.producerId() - (first ? 0 : producerId));
-            end = write(target, end, added.lastOffset() - added.firstOffset());
-            end = write(target, end, added.lastOffset() - added.lastStableOffset());
-            return new Entries(target, end, starts, count + 1, added.lastOffset(), added.producerId());
-        }
-
-        /** Writes a zig-zag varint, and returns the position after it. */
-        private static int write(byte[] target, int position, long value) {
-            long raw = (value << 1) ^ (value >> 63);
-            int at = position;
-            for (; (raw & ~0x7FL) != 0; raw >>>= 7) {
-                target[at++] = (byte) (raw | 0x80);
+            DiskFile file;
+            try {
+                file = source.opener.open(source.path);
+            } catch (NoSuchFileException e) {
+                throw new CorruptLogException(source.path, 0, "is missing");
             }
-            target[at] = (byte) raw;
-            return at + 1;
-        }
-
-        /**
-         * Returns a cursor at the start of the last block whose first marker is below {@code offset}. If there is no
-         * such block, the cursor starts at the first block.
-         */
-        Cursor before(long offset) {
-            int low = 0;
-            int high = (count - 1) / BLOCK_ENTRIES;
-            while (low < high) {
-                int middle = (low + high + 1) >>> 1;
-                if (new Cursor(this, middle).nextBelow(offset)) {
-                    low = middle;
-                } else {
-                    high = middle - 1;
-                }
+            // Each version of the file has the pages that were current when it was written.
+            if (state.pages == now.pages) {
+                return new Cursor(now, offset, source.path, file);
             }
-            return new Cursor(this, low);
+            file.close();
         }
     }
 
-    /** Decodes the entries one by one, starting at the beginning of a block. */
-    private static final class Cursor {
-        private final Entries entries;
-        private int index;
-        private int position;
-        private long producerId;
-        private long firstOffset;
-        private long lastOffset;
-        private long lastStableOffset;
+    /** Iterates over the entries that the index had when the cursor was created. Confined to one thread. */
+    static final class Cursor implements Closeable {
+        private final State state;
+        private final long offset;
+        private final Path path;
+        private final @Nullable DiskFile file;
+        private final PackedTransactions.Cursor tail;
+        private final ByteBuffer page;
+        private int nextPage;
 
-        Cursor(Entries entries, int block) {
-            this.entries = entries;
-            this.index = block * BLOCK_ENTRIES;
-            this.position = block == 0 ? 0 : entries.blocks[block];
+        private Cursor(State state, long offset, Path path, @Nullable DiskFile file) {
+            this.state = state;
+            this.offset = offset;
+            this.path = path;
+            this.file = file;
+            this.tail = state.tail.before(offset);
+            this.page = ByteBuffer.allocate(file == null ? 0 : PAGE_BYTES).flip();
+            this.nextPage = state.pages.ceiling(offset);
         }
 
-        boolean next() {
-            if (index == entries.count) {
-                return false;
+        /**
+         * Returns the next transaction; null at the end.
+         *
+         * @throws CorruptLogException if a page of the file has changed
+         */
+        @Nullable
+        AbortedTransaction next() throws IOException {
+            AbortedTransaction entry = step();
+            while (entry != null && entry.lastOffset() < offset) {
+                entry = step();
             }
-            boolean first = index++ % BLOCK_ENTRIES == 0;
-            lastOffset = read() + (first ? 0 : lastOffset);
-            producerId = read() + (first ? 0 : producerId);
-            firstOffset = lastOffset - read();
-            lastStableOffset = lastOffset - read();
-            return true;
+            return entry;
         }
 
-        boolean nextBelow(long offset) {
-            return next() && lastOffset < offset;
-        }
-
-        AbortedTransaction transaction() {
-            return new AbortedTransaction(producerId, firstOffset, lastOffset, lastStableOffset);
-        }
-
-        private long read() {
-            long raw = 0;
-            for (int shift = 0; ; shift += 7) {
-                byte next = entries.bytes[position++];
-                raw |= (next & 0x7FL) << shift;
-                if (next >= 0) {
-                    return (raw >>> 1) ^ -(raw & 1);
+        private @Nullable AbortedTransaction step() throws IOException {
+            if (!page.hasRemaining() && nextPage < state.pages.count()) {
+                long position = (long) nextPage * PAGE_BYTES;
+                if (file().read(page.clear(), position) < PAGE_BYTES || crcOf(page) != state.pages.crcs[nextPage++]) {
+                    throw new CorruptLogException(path, position, "the page that begins here does not match its CRC");
                 }
+                page.flip();
+            }
+            return page.hasRemaining() ? decode(page) : tail.next() ? tail.transaction() : null;
+        }
+
+        private DiskFile file() {
+            return Objects.requireNonNull(file);
+        }
+
+        @Override
+        public void close() throws IOException {
+            if (file != null) {
+                file.close();
             }
         }
     }

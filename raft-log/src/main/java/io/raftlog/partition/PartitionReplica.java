@@ -554,14 +554,9 @@ public final class PartitionReplica implements LocalPartition {
         return machine.log().segmentCount();
     }
 
-    /** The heap bytes that the log's offset and time indexes use. */
+    /** The heap bytes that the log's indexes use. */
     public long indexBytes() {
         return machine.log().indexBytes();
-    }
-
-    /** The heap bytes that the log's indexes of aborted transactions use. */
-    public int abortedBytes() {
-        return (int) Math.min(Integer.MAX_VALUE, machine.log().abortedBytes());
     }
 
     /** Whether this replica has state for the producer. */

@@ -1,11 +1,14 @@
 package io.raftlog.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftlog.budget.HeapShare;
+import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.LocalDisk;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,49 +18,75 @@ import org.junit.jupiter.api.io.TempDir;
 
 class TransactionIndexTest {
     private final Random random = new Random(1);
-    private final TransactionIndex index = new TransactionIndex();
+    private final Disk disk = new LocalDisk();
     private final List<AbortedTransaction> added = new ArrayList<>();
+    private final TransactionIndex.Source source;
+    private TransactionIndex index = new TransactionIndex();
+
+    TransactionIndexTest(@TempDir Path folder) {
+        source = new TransactionIndex.Source(folder.resolve("index"), disk::open);
+    }
 
     @Test
-    void aSearchFindsWhatAListOfTheTransactionsHas() {
-        for (int round = 0; round < 200; round++) {
-            addRandom(random.nextInt(200));
-            long from = randomMarker() + random.nextInt(3) - 1;
-            long to = Math.max(from, randomMarker()) + 1;
-
-            assertThat(overlapping(index, from, to))
-                    .isEqualTo(added.stream()
-                            .filter(each -> each.lastOffset() >= from && each.firstOffset() < to)
-                            .toList());
-
+    void aSearchFindsWhatAListHasAfterAnySavesTruncationsAndRestarts() throws IOException {
+        for (int round = 0; round < 500; round++) {
+            addRandom(random.nextInt(3 * TransactionIndex.PAGE_ENTRIES));
             long end = randomMarker() + random.nextInt(2);
-            index.truncateTo(end);
-            added.removeIf(each -> each.lastOffset() >= end);
+            int step = random.nextInt(4);
+            if (step > 0) {
+                saveBelow(step == 1 ? Long.MAX_VALUE : end);
+            }
+            if (step == 3) {
+                try (DiskFile file = disk.open(source.path())) {
+                    index = TransactionIndex.read(file, 0, Long.MAX_VALUE).orElseThrow();
+                }
+            }
+            if (step != 2) {
+                index.truncateTo(end, source);
+                added.removeIf(each -> each.lastOffset() >= end);
+            }
+
+            long from = randomMarker() + random.nextInt(3) - 1;
+            assertThat(from(from))
+                    .isEqualTo(added.stream()
+                            .filter(each -> each.lastOffset() >= from)
+                            .toList());
         }
     }
 
     @Test
-    void aFileOfSeveralChunksHasTheTransactionsBelowItsOffset(@TempDir Path folder) throws IOException {
-        addRandom(5_000);
-        long end = added.get(4_500).lastOffset();
-
-        try (DiskFile file = new LocalDisk().create(folder.resolve("index"))) {
-            index.writeBelow(end, file);
-            TransactionIndex read = TransactionIndex.read(file, 0, end).orElseThrow();
-
-            assertThat(overlapping(read, 0, end)).isEqualTo(added.subList(0, 4_500));
-            assertThat(read.mismatchBelow(end, index)).isNegative();
-            assertThat(read.mismatchBelow(end + 1, index)).isEqualTo(file.size());
-        }
-    }
-
-    @Test
-    void theSmallestHeapHasRoomForHalfAMillionAbortsOfAThousandProducers() {
-        for (long first = 0; first < 500_000 * 1_000L; first += 1_000) {
+    void aMillionSavedTransactionsTakeLessThan64KiBOfHeap() throws IOException {
+        for (long first = 0; first < 1_000_000 * 1_000L; first += 1_000) {
             index.add(new AbortedTransaction(random.nextInt(1_000), first, first + 500, first + 501));
         }
 
-        assertThat(index.heapBytes()).isLessThan(HeapShare.ABORTED_TRANSACTIONS.bytes(HeapShare.MIN_HEAP));
+        saveBelow(Long.MAX_VALUE);
+
+        assertThat(index.heapBytes()).isLessThan(64 << 10);
+    }
+
+    @Test
+    void aPageThatChangesOrVanishesIsReportedEvenAfterTheNextSave() throws IOException {
+        addRandom(2 * TransactionIndex.PAGE_ENTRIES);
+        saveBelow(Long.MAX_VALUE);
+        byte[] bytes = Files.readAllBytes(source.path());
+        bytes[TransactionIndex.ENTRY_BYTES - 1] ^= 1;
+        Files.write(source.path(), bytes);
+        saveBelow(Long.MAX_VALUE);
+
+        assertThatThrownBy(() -> from(0)).isInstanceOf(CorruptLogException.class);
+
+        Files.delete(source.path());
+        assertThatThrownBy(() -> from(0)).isInstanceOf(CorruptLogException.class);
+    }
+
+    private void saveBelow(long offset) throws IOException {
+        Path temporary = Disk.temporary(source.path());
+        try (DiskFile file = disk.create(temporary)) {
+            Runnable evict = index.writeBelow(offset, source, file);
+            disk.rename(temporary, source.path());
+            evict.run();
+        }
     }
 
     private void addRandom(int count) {
@@ -78,9 +107,13 @@ class TransactionIndexTest {
         return added.isEmpty() ? 1 : added.get(random.nextInt(added.size())).lastOffset();
     }
 
-    private static List<AbortedTransaction> overlapping(TransactionIndex index, long from, long to) {
+    private List<AbortedTransaction> from(long offset) throws IOException {
         List<AbortedTransaction> found = new ArrayList<>();
-        index.overlapping(from, to, found::add);
+        try (TransactionIndex.Cursor cursor = index.from(offset, source)) {
+            for (AbortedTransaction entry = cursor.next(); entry != null; entry = cursor.next()) {
+                found.add(entry);
+            }
+        }
         return found;
     }
 }

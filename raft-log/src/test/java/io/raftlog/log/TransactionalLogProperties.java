@@ -99,10 +99,25 @@ class TransactionalLogProperties {
     void compactionKnowsTheAbortedTransactionsOfSeveralWindows(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         Scenario scenario = new Scenario(random);
-        while (scenario.log.abortMarkersFrom(0).count() < 100) {
+        while (scenario.log.abortMarkerFrom(0, 100).isEmpty()) {
             scenario.step();
         }
         scenario.endAll();
+        scenario.compactAll();
+        scenario.check();
+    }
+
+    @Property(tries = 1)
+    void readersAndCompactionFindTheAbortedTransactionsThatAreOnlyInTheFile(@ForAll long seed) throws IOException {
+        Scenario scenario = new Scenario(new Random(seed), new LogSettings(300_000, 200));
+        while (scenario.log
+                .abortMarkerFrom(0, 2 * TransactionIndex.PAGE_ENTRIES)
+                .isEmpty()) {
+            scenario.step();
+        }
+        scenario.endAll();
+        scenario.check();
+        scenario.scrub();
         scenario.compactAll();
         scenario.check();
     }
@@ -114,7 +129,8 @@ class TransactionalLogProperties {
         private final Random random;
         private final LogCleaner cleaner = new LogCleaner(1 << 16, bytes -> true);
         private SimulatedDisk disk = new SimulatedDisk();
-        private PartitionLog log = PartitionLog.open(DIRECTORY, SETTINGS, disk);
+        private final LogSettings settings;
+        private PartitionLog log;
         private long nowMs = 1_000;
         private boolean compacted;
 
@@ -124,7 +140,13 @@ class TransactionalLogProperties {
         private final Map<Long, List<Written>> open = new TreeMap<>();
 
         Scenario(Random random) throws IOException {
+            this(random, SETTINGS);
+        }
+
+        Scenario(Random random, LogSettings settings) throws IOException {
             this.random = random;
+            this.settings = settings;
+            this.log = PartitionLog.open(DIRECTORY, settings, disk);
         }
 
         void step() throws IOException {
@@ -228,7 +250,7 @@ class TransactionalLogProperties {
 
         void crash(long checkpointed) throws IOException {
             disk = CrashStates.of(disk).any(random);
-            log = PartitionLog.open(DIRECTORY, SETTINGS, disk, new CheckpointedExtent(0, checkpointed));
+            log = PartitionLog.open(DIRECTORY, settings, disk, new CheckpointedExtent(0, checkpointed));
         }
 
         /** Damages a transaction index file by deleting it, truncating it or flipping a bit. */
@@ -272,7 +294,7 @@ class TransactionalLogProperties {
                 disk = CrashStates.of(disk).any(random);
             }
             CheckpointedExtent known = checkpointed ? new CheckpointedExtent(0, stable) : CheckpointedExtent.NONE;
-            log = PartitionLog.open(DIRECTORY, SETTINGS, disk, known);
+            log = PartitionLog.open(DIRECTORY, settings, disk, known);
         }
 
         private long lastStableOffset() {

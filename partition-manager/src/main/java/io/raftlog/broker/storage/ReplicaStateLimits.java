@@ -3,10 +3,8 @@ package io.raftlog.broker.storage;
 import io.raftlog.broker.runtime.FullPass;
 import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.budget.HeapShare;
-import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.util.Arrays;
@@ -15,15 +13,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Divides the heap for producers, aborted transactions and segments among the replicas of this node. A batch of only 70
- * bytes can add a producer, an aborted transaction or a segment. A fixed limit per partition would not protect the heap
+ * Divides the heap for producers and segments among the replicas of this node. A batch of only 70
+ * bytes can add a producer or a segment. A fixed limit per partition would not protect the heap
  * on a node with many partitions.
  *
  * <p>Thread-safe; one thread calls {@link #update}.
@@ -38,19 +34,12 @@ public final class ReplicaStateLimits {
     /** The estimated heap bytes of a segment, without its index entries. */
     private static final long SEGMENT_BYTES = 512;
 
-    private static final Refusal TOO_MANY_ABORTED = new Refusal(
-            ErrorCode.BUSY,
-            "a topic of the transaction has used up its share of the heap for aborted transactions",
-            "delete old records with raftlog topic trim, or raise the heap on every node");
-
     private final ProducerBudget producers;
     private final Duration producerIdExpiration;
     private final long heap;
 
     private volatile Supplier<ProducerPressure> peers = () -> ProducerPressure.NONE;
     private volatile Supplier<Set<PartitionId>> busy = Set::of;
-    private volatile HeldBytes abortedBytes = new HeldBytes(0, Map.of());
-    private volatile Set<PartitionId> fullPartitions = Set.of();
 
     // These fields are used only by update.
     private final Map<PartitionId, Usage> usage = new HashMap<>();
@@ -62,7 +51,7 @@ public final class ReplicaStateLimits {
     private int segmentLimit;
 
     /** What a replica had when it was last visited. */
-    private record Usage(PartitionId id, Map<String, Long> producerBytes, int abortedBytes, int segments) {}
+    private record Usage(PartitionId id, Map<String, Long> producerBytes, int segments) {}
 
     /** @param heap the maximum heap size in bytes */
     public ReplicaStateLimits(Duration producerIdExpiration, long heap) {
@@ -85,19 +74,6 @@ public final class ReplicaStateLimits {
         return producers;
     }
 
-    /**
-     * The partitions that have no room on this node for more aborted transactions. Heartbeats announce
-     * them, so that a node without a replica of such a partition also refuses to add it to a transaction.
-     */
-    public Set<PartitionId> fullPartitions() {
-        return fullPartitions;
-    }
-
-    /** The heap for aborted transactions, by topic. */
-    public HeldBytes abortedBytes() {
-        return abortedBytes;
-    }
-
     public static long segmentBytes(OpenReplicas replicas) {
         return replicas.replicas().stream()
                 .mapToLong(replica -> SEGMENT_BYTES * replica.segmentCount() + replica.indexBytes())
@@ -105,23 +81,14 @@ public final class ReplicaStateLimits {
     }
 
     /**
-     * Decides whether a transaction may add a partition. The limits are checked now, because the transaction's marker
-     * cannot be refused later. Even without any batch, the marker can add a producer and an aborted transaction to the
-     * partition.
+     * Decides whether a transaction may add a partition. The limit is checked now, because the transaction's marker
+     * cannot be refused later. Even without any batch, the marker can add a producer to the partition.
      *
-     * @param isFullElsewhere tests whether a partition is among the {@link #fullPartitions} of another node
      * @param owner the owner of the transactional id
-     * @return empty if the partition has room for the producer and another aborted transaction
+     * @return empty if the partition has room for the producer
      */
     public Optional<Refusal> transactionRefusal(
-            OpenReplicas open,
-            Predicate<PartitionId> isFullElsewhere,
-            PartitionId partition,
-            long producerId,
-            String owner) {
-        if (fullPartitions.contains(partition) || isFullElsewhere.test(partition)) {
-            return Optional.of(TOO_MANY_ABORTED);
-        }
+            OpenReplicas open, PartitionId partition, long producerId, String owner) {
         return producers
                 .growthRefusal(partition, owner)
                 .filter(refusal -> open.replica(partition)
@@ -142,7 +109,7 @@ public final class ReplicaStateLimits {
             usage.clear();
         }
         for (PartitionReplica replica : replicas) {
-            var now = new Usage(replica.id(), replica.producerBytes(), replica.abortedBytes(), replica.segmentCount());
+            var now = new Usage(replica.id(), replica.producerBytes(), replica.segmentCount());
             changed |= !now.equals(usage.put(replica.id(), now));
         }
         if (changed) {
@@ -167,20 +134,10 @@ public final class ReplicaStateLimits {
                     .forEach((owner, bytes) -> byHolder.merge(HeldBytes.holder(replica.id(), owner), bytes, Long::sum));
         }
         producerBytes = byHolder;
-        countAborted(usage.values().stream().collect(Collectors.toMap(Usage::id, Usage::abortedBytes)));
         // Derive the segment limit from half of the segments' heap share, because their indexes need the other half.
         segmentLimit = fairLimit(
                 usage.values().stream().mapToInt(Usage::segments).toArray(),
                 HeapShare.SEGMENTS.bytes(heap) / 2 / SEGMENT_BYTES);
-    }
-
-    void countAborted(Map<PartitionId, Integer> bytes) {
-        Map<String, Long> byTopic = new HashMap<>();
-        bytes.forEach((id, held) -> byTopic.merge(HeldBytes.holder(id, UserShare.NO_OWNER), (long) held, Long::sum));
-        abortedBytes = new HeldBytes(HeapShare.ABORTED_TRANSACTIONS.bytes(heap), byTopic);
-        fullPartitions = bytes.keySet().stream()
-                .filter(id -> abortedBytes.hasReachedShare(HeldBytes.holder(id, UserShare.NO_OWNER)))
-                .collect(Collectors.toUnmodifiableSet());
     }
 
     /**

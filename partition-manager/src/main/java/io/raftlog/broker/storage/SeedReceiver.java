@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Receives seeds (copies of a replica's files) from the {@link SeedSender} of other nodes.

@@ -14,7 +14,9 @@ import io.raftlog.peer.v1.SeedResponse;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.raft.PeerPort;
 import java.io.IOException;
+import java.util.UUID;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

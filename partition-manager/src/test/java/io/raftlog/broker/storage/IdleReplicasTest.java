@@ -135,12 +135,9 @@ class IdleReplicasTest {
 
         limits.watchPeers(() -> new ProducerPressure(1, Map.of("User:ann", 0L)));
         limits.update(replicas, 1);
-        assertThat(limits.transactionRefusal(replicas, full -> false, id, 8, "User:ann"))
-                .isPresent();
-        assertThat(limits.transactionRefusal(replicas, full -> false, id, 7, "User:ann"))
-                .isEmpty();
-        assertThat(limits.transactionRefusal(replicas, full -> false, id, 8, "User:bob"))
-                .isEmpty();
+        assertThat(limits.transactionRefusal(replicas, id, 8, "User:ann")).isPresent();
+        assertThat(limits.transactionRefusal(replicas, id, 7, "User:ann")).isEmpty();
+        assertThat(limits.transactionRefusal(replicas, id, 8, "User:bob")).isEmpty();
 
         replicas.retire(id);
         assertThat(producerBytesAt(2)).isZero();

@@ -2,14 +2,8 @@ package io.raftlog.broker.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.budget.HeapShare;
-import io.raftlog.model.PartitionId;
-import java.time.Duration;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Random;
-import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class ReplicaStateLimitsTest {
@@ -35,27 +29,5 @@ class ReplicaStateLimitsTest {
     void aFloodBetweenTwoCountsLeavesOtherPartitionsTheirShare() {
         assertThat(ReplicaStateLimits.fairLimit(new int[] {5_000, 5_000, 0, 3}, 800))
                 .isEqualTo(100);
-    }
-
-    @Test
-    void onlyTheTopicWithMostAbortedTransactionsIsFull() {
-        var node = new ReplicaStateLimits(Duration.ofDays(1), HeapShare.MIN_HEAP);
-        int share = (int) HeapShare.ABORTED_TRANSACTIONS.bytes(HeapShare.MIN_HEAP);
-        Map<PartitionId, Integer> bytes = new HashMap<>();
-        for (int index = 0; index < 200; index++) {
-            bytes.put(partition(1, index), index == 0 ? share / 10 : 0);
-        }
-
-        bytes.put(partition(2, 0), share / 2);
-        node.countAborted(bytes);
-        assertThat(node.fullPartitions()).isEmpty();
-
-        bytes.put(partition(2, 1), share / 4);
-        node.countAborted(bytes);
-        assertThat(node.fullPartitions()).containsExactlyInAnyOrder(partition(2, 0), partition(2, 1));
-    }
-
-    private static PartitionId partition(int topic, int index) {
-        return new PartitionId(PartitionId.toTopicId(new UUID(topic, 0)), index);
     }
 }

@@ -2,11 +2,12 @@ package io.raftlog.log.compaction;
 
 import io.raftlog.log.PartitionLog;
 import io.raftlog.record.RecordBatch;
+import java.io.IOException;
 import java.util.List;
 
 /**
  * A sliding window of {@link AbortedRecords} over a limited number of transactions. Loading all aborted transactions of
- * a log would take ten times as much heap as the log's transaction index.
+ * a log could exhaust the heap.
  *
  * <p>Used by one thread at a time.
  */
@@ -29,12 +30,10 @@ final class AbortedWindow {
         this.endOffset = endOffset;
     }
 
-    boolean contains(RecordBatch batch) {
+    boolean contains(RecordBatch batch) throws IOException {
         if (batch.isTransactional() && (batch.baseOffset() < from || batch.baseOffset() >= to)) {
             from = batch.baseOffset();
-            to = Math.min(
-                    endOffset,
-                    log.abortMarkersFrom(from).skip(markers).findFirst().orElse(endOffset));
+            to = Math.min(endOffset, log.abortMarkerFrom(from, markers).orElse(endOffset));
             records = new AbortedRecords(log.abortedIn(from, to));
         }
         return records.contains(batch);

@@ -2,6 +2,7 @@ package io.raftlog.log.compaction;
 
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchFilter;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -24,7 +25,7 @@ record CompactionRule(KeyOffsets keys, AbortedWindow aborted, long keysEnd, long
      * @param producers the producers that have an open transaction with retained records at this point of the log. This
      *     method updates the set for the next batch
      */
-    RecordBatchFilter.Filtered applyTo(RecordBatch batch, Set<Long> producers) {
+    RecordBatchFilter.Filtered applyTo(RecordBatch batch, Set<Long> producers) throws IOException {
         if (batch.isControl() && producers.remove(batch.producerId())) {
             return RecordBatchFilter.Filtered.unchanged(batch);
         }
@@ -35,7 +36,7 @@ record CompactionRule(KeyOffsets keys, AbortedWindow aborted, long keysEnd, long
         return filtered;
     }
 
-    private RecordBatchFilter.Filtered applyTo(RecordBatch batch) {
+    private RecordBatchFilter.Filtered applyTo(RecordBatch batch) throws IOException {
         boolean dropsTombstones = dropsTombstonesOf(batch);
         boolean dropsAll = batch.isControl() ? dropsTombstones : aborted.contains(batch);
         return RecordBatchFilter.filter(

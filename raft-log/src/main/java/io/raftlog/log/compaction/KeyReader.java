@@ -48,7 +48,7 @@ record KeyReader(KeyOffsets keys, AbortedWindow aborted, BatchReader batches) {
         return ALL;
     }
 
-    private long read(RecordBatch batch, long fromOffset) {
+    private long read(RecordBatch batch, long fromOffset) throws IOException {
         if (batch.isControl() || aborted.contains(batch)) {
             return ALL;
         }

@@ -115,7 +115,7 @@ final class SegmentCleaning {
         return false;
     }
 
-    private boolean changes(RecordBatch batch, Set<Long> producers) {
+    private boolean changes(RecordBatch batch, Set<Long> producers) throws IOException {
         Filtered filtered = filter(batch, producers);
         if (!filtered.changed()) {
             trackDeleteHorizon(filtered);
@@ -156,7 +156,7 @@ final class SegmentCleaning {
         }
     }
 
-    private Filtered filter(RecordBatch batch, Set<Long> producers) {
+    private Filtered filter(RecordBatch batch, Set<Long> producers) throws IOException {
         if (batch.baseOffset() >= rule.keysEnd()) {
             return Filtered.unchanged(batch);
         }

@@ -123,6 +123,18 @@ public final class FileCache {
             detached = true;
         }
 
+        /**
+         * Opens another file that is deleted or replaced together with this one. The cache does not count it.
+         *
+         * @throws FileGoneException if this file is {@linkplain #detach detached}
+         */
+        public synchronized DiskFile openSibling(Path sibling) throws IOException {
+            if (detached) {
+                throw new FileGoneException(sibling);
+            }
+            return disk.open(sibling);
+        }
+
         @Override
         public long size() throws IOException {
             return run(DiskFile::size);

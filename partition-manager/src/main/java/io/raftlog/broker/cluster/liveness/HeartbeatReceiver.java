@@ -109,9 +109,6 @@ final class HeartbeatReceiver implements AutoCloseable {
                 addresses(heartbeat.getClientAddressesMap()),
                 heartbeat.getNewestLevel(),
                 new ProducerPressure(heartbeat.getProducerEviction(), heartbeat.getThrottledHoldersMap()),
-                heartbeat.getFullPartitionsList().stream()
-                        .map(Protos::partitionId)
-                        .collect(Collectors.toSet()),
                 new NodeCondition(
                         heartbeat.getDiskFull(),
                         heartbeat.getDiskLatencyMs(),

@@ -77,7 +77,6 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
                 .setLeadsMetadata(beat.condition().leadsMetadata())
                 .addAllHeard(beat.condition().heard());
         beat.condition().damaged().forEach(partition -> heartbeat.addDamagedPartitions(Protos.partitionId(partition)));
-        beat.fullPartitions().forEach(partition -> heartbeat.addFullPartitions(Protos.partitionId(partition)));
         beat.kafkaAddresses().forEach((name, address) -> heartbeat.putKafkaAddresses(name, address.toString()));
         beat.clientAddresses().forEach((name, address) -> heartbeat.putClientAddresses(name, address.toString()));
         Map<PartitionId, Integer> epochs = beat.leads().epochs();

@@ -5,7 +5,6 @@ import io.raftlog.broker.config.LivenessSettings;
 import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
-import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.io.IOException;
@@ -251,12 +250,6 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
                 .filter(last -> !suspects(last.getKey()))
                 .map(last -> last.getValue().producers())
                 .reduce(ProducerPressure.NONE, ProducerPressure::max);
-    }
-
-    /** Whether an unsuspected node has announced that its replica has no room for another transaction. */
-    public boolean isFull(PartitionId partition) {
-        return lastBeats.entrySet().stream()
-                .anyMatch(last -> last.getValue().fullPartitions().contains(partition) && !suspects(last.getKey()));
     }
 
     /** Handles a pre-vote request of another node. */

@@ -2,7 +2,6 @@ package io.raftlog.broker.cluster.liveness;
 
 import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.model.NodeAddress;
-import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -26,7 +25,6 @@ public interface PeerLinks extends AutoCloseable {
      * @param clientAddresses the same for the node's gRPC listeners
      * @param newestLevel the highest cluster level that the node supports
      * @param producers how scarce the node's heap for producer state is
-     * @param fullPartitions the partitions whose replica on the node has no room for the marker of another transaction
      */
     record Beat(
             long incarnation,
@@ -38,7 +36,6 @@ public interface PeerLinks extends AutoCloseable {
             Map<String, NodeAddress> clientAddresses,
             int newestLevel,
             ProducerPressure producers,
-            Set<PartitionId> fullPartitions,
             NodeCondition condition) {}
 
     /** Receives the events of the heartbeat streams. Called from any thread, in order for each node. */

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the heartbeat stream between two nodes over real connections. */
 class HeartbeatStreamTest {
     private static final ProducerPressure PRESSURE = new ProducerPressure(0.5, Map.of("User:ann", 77L));
-    private static final PartitionId FULL = new PartitionId(new UUID(2, 0), 1);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final LivenessSettings SETTINGS = new LivenessSettings(Duration.ofMillis(20), Duration.ofMinutes(5));
     private static final int WATCHED = 1;
@@ -62,7 +61,6 @@ class HeartbeatStreamTest {
                                 Map.of(),
                                 1,
                                 PRESSURE,
-                                Set.of(FULL),
                                 NodeCondition.UNKNOWN)));
     }
 
@@ -97,7 +95,6 @@ class HeartbeatStreamTest {
             awaitMayLead(watcher, false);
             assertThat(watcher.suspects(WATCHED)).isFalse();
             assertThat(watcher.producerPressure()).isEqualTo(PRESSURE);
-            assertThat(watcher.isFull(FULL)).isTrue();
 
             takesNoRecords.set(false);
             awaitMayLead(watcher, true);
@@ -138,7 +135,6 @@ class HeartbeatStreamTest {
             heartbeats.close();
             awaitHealth(watcher, PeerHealth.State.SUSPECTED, "the node is starting or stopping");
             await().atMost(DEADLINE).until(() -> watcher.producerPressure().equals(ProducerPressure.NONE));
-            assertThat(watcher.isFull(FULL)).isFalse();
             ports.stop(WATCHED);
             awaitHealth(watcher, PeerHealth.State.SUSPECTED, "nothing listens at");
 

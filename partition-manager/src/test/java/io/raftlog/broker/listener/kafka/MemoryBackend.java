@@ -91,7 +91,6 @@ final class MemoryBackend {
                         Map.of(),
                         1,
                         ProducerPressure.NONE,
-                        Set.of(),
                         NodeCondition.UNKNOWN));
         return liveness;
     }
