@@ -28,6 +28,7 @@ import io.raftlog.broker.storage.OpenFileGuard;
 import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.broker.storage.SeedReceiver;
 import io.raftlog.broker.storage.SeedSender;
+import io.raftlog.broker.storage.SeedThrottle;
 import io.raftlog.format.Format;
 import io.raftlog.log.Throttle;
 import io.raftlog.log.disk.LocalDisk;
@@ -36,6 +37,7 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataLeadership;
 import io.raftlog.metadata.MetadataSnapshotFile;
 import io.raftlog.metadata.MetadataStateMachine;
+import io.raftlog.metadata.ReplicationQuota;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.seed.SeedOffers;
 import io.raftlog.partition.seed.SeedUnavailableException;
@@ -232,8 +234,11 @@ record Consensus(
 
     private static void serveSeeds(NodeContext node, PeerPort port, SeedOffers partitions, SeedOffers metadata) {
         var throttle = new Throttle(node.config().limits().seedBytesPerSecond());
-        node.resources().add(port.serveStreams(SeedSender.PARTITIONS, new SeedSender(partitions, throttle)));
-        node.resources().add(port.serveStreams(SeedSender.METADATA, new SeedSender(metadata, bytes -> true)));
+        var quota = new SeedThrottle(ReplicationQuota.LEADER, node.config().nodeId(), node.images()::latest);
+        var sender =
+                new SeedSender(partitions, group -> bytes -> quota.of(group).acquire(bytes) && throttle.acquire(bytes));
+        node.resources().add(port.serveStreams(SeedSender.PARTITIONS, sender));
+        node.resources().add(port.serveStreams(SeedSender.METADATA, new SeedSender(metadata, group -> bytes -> true)));
     }
 
     private static MetadataStateMachine openMetadata(

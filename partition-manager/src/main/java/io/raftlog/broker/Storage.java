@@ -15,12 +15,14 @@ import io.raftlog.broker.storage.OpenReplicas;
 import io.raftlog.broker.storage.ReplicaStateLimits;
 import io.raftlog.broker.storage.SeedReceiver;
 import io.raftlog.broker.storage.SeedSender;
+import io.raftlog.broker.storage.SeedThrottle;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.log.IndexBudget;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.metadata.ReplicationQuota;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.raft.FailStop;
 import java.time.Duration;
@@ -78,7 +80,14 @@ record Storage(
                         new LogSettings(config.storage().segmentBytes(), INDEX_INTERVAL_BYTES, files, indexes),
                         state.producers()::throttleOf),
                 node.threads().commits(),
-                new PartitionReplica.Seeds(new SeedReceiver(node.peerPort(), SeedSender.PARTITIONS), space, downloads),
+                new PartitionReplica.Seeds(
+                        new SeedReceiver(
+                                node.peerPort(),
+                                SeedSender.PARTITIONS,
+                                new SeedThrottle(ReplicationQuota.FOLLOWER, config.nodeId(), node.images()::latest)
+                                        ::of),
+                        space,
+                        downloads),
                 node.meter());
         node.resources()
                 .add(node.tasks().create("replica-state", () -> state.update(replicas, System.nanoTime())))

@@ -20,7 +20,7 @@ import org.apache.kafka.common.config.TopicConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka topic settings that are accepted but have no effect. MirrorMaker and other tools copy them from Kafka topics,
+ * Kafka topic settings that its tools set, most of which have no effect. MirrorMaker copies them from Kafka topics,
  * so they are validated against Kafka's ranges. A value is refused only if it requests a guarantee that raftlog does
  * not provide.
  */
@@ -28,7 +28,6 @@ final class AcceptedConfigs {
     private static final String FLUSHED = "every record is on disk before it is acknowledged";
     private static final String FILES = "it applies only to Kafka's storage engine";
     private static final String NO_TIERS = "there is no remote storage";
-    private static final String THROTTLED = "replica moves are throttled by the node setting seed.max.bytes.per.second";
     private static final Pattern REPLICA = Pattern.compile("([0-9]+:[0-9]+)?");
     private static final ConfigDef.Validator REPLICAS =
             ConfigDef.LambdaValidator.with(AcceptedConfigs::checkReplicas, () -> "* or PARTITION:NODE,...");
@@ -47,8 +46,6 @@ final class AcceptedConfigs {
         ignore(TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG, LONG, -2L, atLeast(-2), NO_TIERS);
         ignore(TopicConfig.REMOTE_LOG_COPY_DISABLE_CONFIG, BOOLEAN, false, null, NO_TIERS);
         ignore(TopicConfig.REMOTE_LOG_DELETE_ON_DISABLE_CONFIG, BOOLEAN, false, null, NO_TIERS);
-        ignore("leader.replication.throttled.replicas", LIST, List.of(), REPLICAS, THROTTLED);
-        ignore("follower.replication.throttled.replicas", LIST, List.of(), REPLICAS, THROTTLED);
         ignore(
                 TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG,
                 BOOLEAN,
@@ -68,7 +65,18 @@ final class AcceptedConfigs {
     }
 
     static ConfigDef definitions() {
-        return new ConfigDef(IGNORED)
+        var definitions = new ConfigDef(IGNORED);
+        for (ReplicationQuota quota : ReplicationQuota.values()) {
+            definitions.define(
+                    quota.replicasKey(),
+                    LIST,
+                    List.of(),
+                    REPLICAS,
+                    Importance.LOW,
+                    "The replicas whose copies are limited by their node's " + quota.rateKey()
+                            + ". kafka-reassign-partitions --throttle sets both.");
+        }
+        return definitions
                 .define(
                         TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
                         INT,

@@ -29,7 +29,7 @@ import org.pcollections.TreePSet;
  *     to the id of the data directory in which the replica will be rebuilt
  * @param removed the nodes that were removed from the cluster, mapped to the id of their data directory
  * @param reserved the ids of the nodes that are set up but have not registered, mapped to their Raft addresses
- * @param repair the nodes in maintenance, and whether moves are paused
+ * @param repair the nodes in maintenance, and whether moves are paused or throttled
  */
 public record ClusterMembership(
         SortedMap<Integer, NodeState> states,
@@ -172,7 +172,7 @@ public record ClusterMembership(
             states = states.minus(nodeId);
             lostMetadata = lostMetadata.minus(nodeId);
             removed = removed.plus(nodeId, directoryId);
-            repair = repair.withMaintenance(nodeId, 0);
+            repair = repair.without(nodeId);
             forgetReplicas(nodeId);
         }
 

@@ -18,6 +18,7 @@ import io.raftlog.metadata.v1.DirectoryOfNode;
 import io.raftlog.metadata.v1.Maintenance;
 import io.raftlog.metadata.v1.Move;
 import io.raftlog.metadata.v1.MoveReplicas;
+import io.raftlog.metadata.v1.NodeThrottles;
 import io.raftlog.metadata.v1.OpenGroupLog;
 import io.raftlog.metadata.v1.PlanMoves;
 import io.raftlog.metadata.v1.RaiseLevel;
@@ -332,6 +333,12 @@ public final class Commands {
 
     public static Command pauseMoves(boolean paused) {
         return command(change().setPauseMoves(paused));
+    }
+
+    /** @param rates bytes per second by {@link ReplicationQuota#rateKey}; 0 deletes a rate */
+    public static Command throttleNode(int nodeId, Map<String, Long> rates) {
+        return command(change().setThrottleNode(
+                        NodeThrottles.newBuilder().setNodeId(nodeId).putAllRates(rates)));
     }
 
     public static Command reserveNodeId(String raftAddress, int initialNodes) {

@@ -58,6 +58,7 @@ final class MembershipRules {
             case NODE_UP -> new RepairRules(draft).nodeUp(change.getNodeUp());
             case MAINTENANCE -> new RepairRules(draft).maintenance(change.getMaintenance());
             case PAUSE_MOVES -> new RepairRules(draft).pauseMoves(change.getPauseMoves());
+            case THROTTLE_NODE -> new RepairRules(draft).throttle(change.getThrottleNode());
             case CHANGE_NOT_SET -> throw new IllegalArgumentException("empty membership change");
         };
     }

@@ -131,7 +131,7 @@ public final class MetadataCodec {
                 change.getRecover().getStepsList().forEach(MetadataCodec::fromProto);
                 change.getRecover().getStraysList().forEach(stray -> PartitionIds.fromProto(stray.getPartition()));
             }
-            case NODE_DOWN, NODE_UP, MAINTENANCE, PAUSE_MOVES, RESERVE_NODE_ID -> {}
+            case NODE_DOWN, NODE_UP, MAINTENANCE, PAUSE_MOVES, RESERVE_NODE_ID, THROTTLE_NODE -> {}
             case DRAIN_NODE, UNDRAIN_NODE, REMOVE_NODE, METADATA_REPLICA_REMOVED -> {}
             case CHANGE_NOT_SET -> throw unknownKind();
         }

@@ -221,6 +221,11 @@ final class MetadataSnapshotCodec {
                 .maintenance()
                 .forEach((id, untilMs) ->
                         snapshot.addMaintenanceBuilder().setNodeId(id).setUntilMs(untilMs));
+        membership
+                .repair()
+                .throttles()
+                .forEach((id, rates) ->
+                        snapshot.addThrottlesBuilder().setNodeId(id).putAllRates(new TreeMap<>(rates)));
         snapshot.setMovesPaused(membership.movesPaused());
         return snapshot.addAllDeparted(encode(membership.departed()))
                 .addAllBlank(encode(membership.blank()))
@@ -256,6 +261,8 @@ final class MetadataSnapshotCodec {
                 .forEach(step -> reassignments.put(step.partition(), step));
         SortedMap<Integer, Long> maintenance = new TreeMap<>();
         snapshot.getMaintenanceList().forEach(node -> maintenance.put(node.getNodeId(), node.getUntilMs()));
+        SortedMap<Integer, Map<String, Long>> throttles = new TreeMap<>();
+        snapshot.getThrottlesList().forEach(node -> throttles.put(node.getNodeId(), Map.copyOf(node.getRatesMap())));
         return new ClusterMembership(
                 states,
                 reassignments,
@@ -264,7 +271,7 @@ final class MetadataSnapshotCodec {
                 lost,
                 removed,
                 reserved,
-                new RepairState(maintenance, snapshot.getMovesPaused()));
+                new RepairState(maintenance, snapshot.getMovesPaused(), throttles));
     }
 
     private static Map<PartitionId, SortedSet<Integer>> decode(List<ReplicaOfNode> replicas) {

@@ -1,6 +1,7 @@
 package io.raftlog.metadata;
 
 import io.raftlog.metadata.v1.Maintenance;
+import io.raftlog.metadata.v1.NodeThrottles;
 
 /**
  * Applies the commands that mark nodes as down or up, and those with which operators suspend repairs. The metadata
@@ -55,7 +56,16 @@ public final class RepairRules {
         if (membership.movesPaused() == paused) {
             return draft.done();
         }
-        draft.change(it -> it.setRepair(new RepairState(membership.repair().maintenance(), paused)));
+        draft.change(it -> it.setRepair(new RepairState(
+                membership.repair().maintenance(), paused, membership.repair().throttles())));
         return moves.settled();
+    }
+
+    Decision throttle(NodeThrottles command) {
+        RepairState changed = membership.repair().withThrottles(command.getNodeId(), command.getRatesMap());
+        if (draft.nodes().containsKey(command.getNodeId()) && !changed.equals(membership.repair())) {
+            draft.change(it -> it.setRepair(changed));
+        }
+        return draft.done();
     }
 }

@@ -44,14 +44,7 @@ public final class TopicConfigs {
      */
     private static final int MAX_VALUE_BYTES = Short.MAX_VALUE;
 
-    /**
-     * The limit on consecutive whitespace in a value. Kafka's parser splits a list with a pattern whose time is
-     * quadratic in the length of such a run. Every node parses the value when it applies the change, and again when it
-     * replays its Raft log.
-     */
-    private static final int MAX_WHITESPACE_RUN = 64;
-
-    private static final Pattern LONG_WHITESPACE = Pattern.compile("(?<!\\s)\\s{" + (MAX_WHITESPACE_RUN + 1) + "}");
+    private static final Pattern WHITESPACE = Pattern.compile("\\s{2,}");
 
     private static final int MIB = 1024 * 1024;
     private static final long HOUR_MS = 60L * 60 * 1000;
@@ -177,8 +170,11 @@ public final class TopicConfigs {
                 return refusal;
             }
         }
+        // Kafka's parser takes quadratic time in a run of whitespace inside a list element, which no valid value has.
+        Map<String, String> collapsed = new HashMap<>(configs);
+        collapsed.replaceAll((key, value) -> WHITESPACE.matcher(value).replaceAll(" "));
         try {
-            return checkLags(DEFINITIONS.parse(configs))
+            return checkLags(DEFINITIONS.parse(collapsed))
                     .or(() -> AcceptedConfigs.checkInSync(configs, replicationFactor));
         } catch (ConfigException e) {
             return Optional.of(Refusal.of(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage())));
@@ -210,12 +206,6 @@ public final class TopicConfigs {
     }
 
     private static Optional<Refusal> checkSize(String key, String value) {
-        if (LONG_WHITESPACE.matcher(value.trim()).find()) {
-            return Optional.of(new Refusal(
-                    ErrorCode.INVALID_CONFIG,
-                    "the value of " + key + " has more than " + MAX_WHITESPACE_RUN + " spaces in a row",
-                    "remove them"));
-        }
         return value.getBytes(StandardCharsets.UTF_8).length <= MAX_VALUE_BYTES
                 ? Optional.empty()
                 : Optional.of(new Refusal(
@@ -324,6 +314,7 @@ public final class TopicConfigs {
                 .configKeys()
                 .forEach((name, key) -> effective.put(name, ConfigDef.convertToString(key.defaultValue, key.type)));
         effective.remove(LEADER_RACKS);
+        Stream.of(ReplicationQuota.values()).map(ReplicationQuota::replicasKey).forEach(effective::remove);
         effective.putAll(nodeDefaults);
         // Kafka allows spaces around a value. They are trimmed here, because clients parse the effective values.
         set.forEach((key, value) -> effective.put(key, value.trim()));

@@ -12,12 +12,18 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.MetadataResponse;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what the nodes report while one of them downloads the records that it has missed. */
 @Slow("waits for a slow download")
@@ -25,14 +31,34 @@ import org.junit.jupiter.api.io.TempDir;
 class CatchingUpTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-    @Test
-    void readinessTheIsrAndTheMetricsAgreeUntilTheReplicaIsInSync(@TempDir Path folder) throws Exception {
+    @ParameterizedTest(name = "slowed down by {0}")
+    @ValueSource(strings = {"seed.max.bytes.per.second", "leader", "follower"})
+    void readinessTheIsrAndTheMetricsAgreeUntilTheReplicaIsInSync(String limit, @TempDir Path folder) throws Exception {
+        boolean isQuota = !limit.startsWith("seed");
         try (var nodes = new TestCluster(folder, 3)
                 .withKafka()
                 .with(TestCluster.SHORT_RAFT_LOGS)
-                .with(Map.of("seed.max.bytes.per.second", "1048576"))
+                .with(isQuota ? Map.of() : Map.of(limit, "1048576"))
                 .start()) {
             PartitionId orders = nodes.createPartition("orders");
+            if (isQuota) {
+                set(
+                        nodes,
+                        1,
+                        ConfigResource.Type.TOPIC,
+                        "orders",
+                        limit + ".replication.throttled.replicas",
+                        "0:1,0:2,0:3");
+                for (int id : nodes.runningIds()) {
+                    set(
+                            nodes,
+                            id,
+                            ConfigResource.Type.BROKER,
+                            "" + id,
+                            limit + ".replication.throttled.rate",
+                            "1048576");
+                }
+            }
             nodes.stop(3);
             for (int i = 0; i < 40; i++) {
                 nodes.append(orders, "x".repeat(500_000));
@@ -57,9 +83,26 @@ class CatchingUpTest {
                 assertThat(isr(nodes, nodeId)).containsExactlyInAnyOrder(1, 2);
             }
 
+            if (isQuota) {
+                set(nodes, 1, ConfigResource.Type.TOPIC, "orders", limit + ".replication.throttled.replicas", "");
+            }
             eventually().until(() -> get(nodes, 3, "/health/ready").statusCode() == 200);
             assertThat(nodes.replica(3, orders).orElseThrow().getLogEndOffset()).isEqualTo(nodes.endOffset(orders));
             eventually().untilAsserted(() -> assertThat(isr(nodes, 2)).containsExactlyInAnyOrder(1, 2, 3));
+        }
+    }
+
+    private static void set(
+            TestCluster nodes, int nodeId, ConfigResource.Type type, String name, String key, String value)
+            throws Exception {
+        var resource = new AlterConfigsResource().setResourceType(type.id()).setResourceName(name);
+        resource.configs().add(new AlterableConfig().setName(key).setValue(value));
+        var request = new IncrementalAlterConfigsRequestData();
+        request.resources().add(resource);
+        try (var client = new RawKafkaClient(nodes.node(nodeId).kafkaAddress().orElseThrow())) {
+            assertThat(client.call(ApiKeys.INCREMENTAL_ALTER_CONFIGS, (short) 1, request)
+                            .errorCounts())
+                    .containsOnlyKeys(Errors.NONE);
         }
     }
 

@@ -220,6 +220,7 @@ class GoldenMetadataTest {
         commands.put("node-up", Commands.nodeUp(2));
         commands.put("maintenance", Commands.maintenance(2, 7));
         commands.put("reserve-node-id", Commands.reserveNodeId("n4:9501", 3));
+        commands.put("throttle-node", Commands.throttleNode(4, Map.of("a", 1L)));
         commands.put("pause-moves", Commands.pauseMoves(true));
         commands.putAll(accessCommands());
         return commands;

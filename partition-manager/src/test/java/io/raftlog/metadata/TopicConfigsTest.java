@@ -58,11 +58,13 @@ class TopicConfigsTest {
     }
 
     @Test
-    void aLongRunOfWhitespaceIsRefusedBeforeKafkasParserSeesIt() {
-        assertThat(TopicConfigs.check(Map.of("cleanup.policy", "compact," + " ".repeat(64) + "delete"), 3))
+    void aLongRunOfWhitespaceIsValidAroundACommaAndOtherwiseNeverReachesKafkasParser() {
+        String spaces = " \t".repeat(5_000);
+
+        assertThat(TopicConfigs.check(Map.of("cleanup.policy", "compact" + spaces + ",delete"), 3))
                 .isEmpty();
-        assertThat(TopicConfigs.check(Map.of("cleanup.policy", "a" + " \t".repeat(33) + "b"), 3))
-                .hasValueSatisfying(refusal -> assertThat(refusal.message()).contains("64 spaces in a row"));
+        assertThat(TopicConfigs.check(Map.of("cleanup.policy", "a" + spaces + "b"), 3))
+                .hasValueSatisfying(refusal -> assertThat(refusal.message()).contains("a b"));
     }
 
     @Test

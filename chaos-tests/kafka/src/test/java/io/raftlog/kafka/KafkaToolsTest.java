@@ -200,15 +200,15 @@ class KafkaToolsTest {
                 "{\"version\": 1, \"partitions\": [{\"topic\": \"t\", \"partition\": 0, \"replicas\": " + target
                         + "}]}");
 
-        String[] throttled = {"--execute", "--throttle", "1000000", "--reassignment-json-file", plan.toString()};
-        assertThat(kafka.result("", ReassignPartitionsCommand.class, throttled).printed())
-                .contains("leave out --throttle; seed.max.bytes.per.second");
-        assertThat(reassign("--execute", "--reassignment-json-file", plan.toString()))
+        assertThat(reassign("--execute", "--throttle", "1000000", "--reassignment-json-file", plan.toString()))
                 .contains("Successfully started partition reassignment for t-0");
+        String[] describe = {"--describe", "--entity-type", "brokers", "--entity-name", String.valueOf(free)};
+        assertThat(configs(describe)).contains("follower.replication.throttled.rate=1000000");
         await().atMost(KafkaClients.DEADLINE)
                 .untilAsserted(() -> assertThat(reassign("--verify", "--reassignment-json-file", plan.toString()))
                         .contains("Reassignment of partition t-0 is completed."));
 
+        assertThat(configs(describe)).doesNotContain("throttled");
         assertThat(reassign("--list")).contains("No partition reassignments found.");
         assertThat(kafka.run(LogDirsCommand.class, "--describe", "--topic-list", "t", "--broker-list", free + ""))
                 .contains("\"partition\":\"t-0\"");

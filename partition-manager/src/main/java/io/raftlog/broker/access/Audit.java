@@ -1,5 +1,10 @@
 package io.raftlog.broker.access;
 
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.protocol.ErrorCode;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Receives the logins and the changes of a node for its audit log and its metrics. No argument may contain a secret.
  *
@@ -24,4 +29,18 @@ public interface Audit {
      * @param what such as "created user shop"
      */
     default void changed(Caller caller, String request, String what) {}
+
+    /**
+     * Records the effects of a request, unless it was refused. One whose outcome is unknown may be in force.
+     *
+     * @param failure null if the request has succeeded
+     */
+    default void attempted(Caller caller, String request, List<String> effects, @Nullable Throwable failure) {
+        boolean refused = RequestException.find(failure)
+                .filter(known -> known.code().outcome() == ErrorCode.Outcome.DID_NOT_HAPPEN)
+                .isPresent();
+        if (!refused) {
+            effects.forEach(effect -> changed(caller, request, failure == null ? effect : "possibly " + effect));
+        }
+    }
 }

@@ -9,6 +9,7 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.ReplicationQuota;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
@@ -23,10 +24,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigException;
 
 /**
  * Reads and changes the settings of topics and groups. They are in the metadata, so any node serves these requests. A
@@ -137,8 +141,8 @@ public final class ConfigHandler {
                     RequestException.throwIfPresent(TopicConfigs.checkHonoured(delta.set()));
                     return metadata.change(Commands.alterTopicDefaults(delta.set(), delta.unset()), validateOnly)
                             .whenComplete((image, failure) -> {
-                                if (failure == null && !validateOnly) {
-                                    auditDefaults(caller, delta);
+                                if (!validateOnly) {
+                                    audit.attempted(caller, "AlterTopicDefaults", effects(delta), failure);
                                 }
                             });
                 })
@@ -146,10 +150,37 @@ public final class ConfigHandler {
     }
 
     /** The line of the permission names only the cluster, although a default can delete the records of every topic. */
-    private void auditDefaults(Caller caller, ConfigChange.Delta delta) {
-        String request = "AlterTopicDefaults";
-        delta.set().forEach((key, value) -> audit.changed(caller, request, "set the default " + key + "=" + value));
-        delta.unset().forEach(key -> audit.changed(caller, request, "removed the default " + key));
+    private static List<String> effects(ConfigChange.Delta delta) {
+        List<String> effects = new ArrayList<>();
+        delta.set().forEach((key, value) -> effects.add("set the default " + key + "=" + value));
+        delta.unset().forEach(key -> effects.add("removed the default " + key));
+        return effects;
+    }
+
+    /** Sets or deletes the {@linkplain ReplicationQuota replication throttles} of a node. */
+    public CompletableFuture<?> alterThrottles(Caller caller, int nodeId, ConfigChange change, boolean validateOnly) {
+        RequestException.throwIfPresent(api.notReady(caller));
+        ConfigChange.Delta delta = change.delta(Map.of(), ReplicationQuota.definitions());
+        Map<String, Long> rates = new TreeMap<>();
+        for (ReplicationQuota quota : ReplicationQuota.values()) {
+            String key = quota.rateKey();
+            String value = delta.set().get(key);
+            if (value != null) {
+                rates.put(key, parseRate(key, value));
+            } else if (delta.unset().contains(key) || change.replacesAll()) {
+                rates.put(key, 0L);
+            }
+        }
+        return metadata.change(Commands.throttleNode(nodeId, rates), validateOnly);
+    }
+
+    private static long parseRate(String key, String value) {
+        try {
+            return (Long) Objects.requireNonNull(
+                    ReplicationQuota.definitions().parse(Map.of(key, value)).get(key));
+        } catch (ConfigException e) {
+            throw RequestException.invalid(String.valueOf(e.getMessage()));
+        }
     }
 
     /** Refuses a request that describes the settings of too many groups. */

@@ -45,7 +45,6 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and changes users, ACLs, quotas and the security mode, for both protocols. A change is audited, and its future
@@ -366,17 +365,7 @@ public final class SecurityHandler {
             return metadata.change(command, true).thenApply(image -> List.of());
         }
         return metadata.change(command)
-                .whenComplete((image, failure) -> audit(caller, request, effects, failure))
+                .whenComplete((image, failure) -> audit.attempted(caller, request, effects, failure))
                 .thenCompose(peers::awaitEverywhere);
-    }
-
-    /** A change whose outcome is unknown is audited too, because it may be in force. */
-    private void audit(Caller caller, String request, List<String> effects, @Nullable Throwable failure) {
-        boolean refused = RequestException.find(failure)
-                .filter(known -> known.code().outcome() == ErrorCode.Outcome.DID_NOT_HAPPEN)
-                .isPresent();
-        if (!refused) {
-            effects.forEach(effect -> audit.changed(caller, request, failure == null ? effect : "possibly " + effect));
-        }
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.partition.seed.SeedChunk;
 import io.raftlog.partition.seed.SeedFile;
 import io.raftlog.partition.seed.SeedManifest;
@@ -23,8 +24,12 @@ import java.util.function.Function;
  * <p>Thread-safe.
  *
  * @param port completes when the Raft server has started; it is a future because replicas are opened before that
+ * @param throttles the throttle for the seed of each group
  */
-public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<SeedRequest, SeedResponse> method)
+public record SeedReceiver(
+        CompletableFuture<PeerPort> port,
+        PeerPort.Method<SeedRequest, SeedResponse> method,
+        Function<UUID, IoThrottle> throttles)
         implements SeedSource {
     /**
      * The timeout is long because the sender may pause, either for its rate limit or to checksum the part of a file
@@ -33,6 +38,11 @@ public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<See
     private static final Duration PARTITION_READ_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration METADATA_READ_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Creates a receiver without a throttle. */
+    public SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<SeedRequest, SeedResponse> method) {
+        this(port, method, group -> bytes -> true);
+    }
 
     @Override
     public Session open(int nodeId, UUID groupId, long atLeastIndex) throws IOException {
@@ -53,7 +63,7 @@ public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<See
                             .setAtLeastIndex(atLeastIndex)
                             .setHeldOffset(heldOffset))
                     .build());
-            return new StreamSession(stream, decode(stream.receive().getManifest()));
+            return new StreamSession(stream, decode(stream.receive().getManifest()), throttles.apply(groupId));
         } catch (IOException | RuntimeException e) {
             stream.close();
             throw e;
@@ -78,7 +88,8 @@ public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<See
         }
     }
 
-    private record StreamSession(PeerPort.Stream<SeedRequest, SeedResponse> stream, SeedManifest manifest)
+    private record StreamSession(
+            PeerPort.Stream<SeedRequest, SeedResponse> stream, SeedManifest manifest, IoThrottle throttle)
             implements Session {
         @Override
         public void request(String name, long heldBytes, int heldCrc) throws IOException {
@@ -97,6 +108,7 @@ public record SeedReceiver(CompletableFuture<PeerPort> port, PeerPort.Method<See
                 throw new SeedRejectedException("expected a chunk, but got " + response.getResponseCase());
             }
             SeedResponse.Chunk chunk = response.getChunk();
+            throttle.acquire(chunk.getData().size());
             return new SeedChunk(
                     chunk.getPosition(),
                     chunk.getData().asReadOnlyByteBuffer(),

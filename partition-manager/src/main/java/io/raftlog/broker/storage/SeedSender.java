@@ -43,12 +43,13 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
     private static final int MAX_STREAMS = 4;
 
     private final SeedOffers offers;
-    private final IoThrottle throttle;
+    private final Function<UUID, IoThrottle> throttles;
     private final Semaphore permits = new Semaphore(MAX_STREAMS);
 
-    public SeedSender(SeedOffers offers, IoThrottle throttle) {
+    /** @param throttles the throttle for the seed of each group */
+    public SeedSender(SeedOffers offers, Function<UUID, IoThrottle> throttles) {
         this.offers = offers;
-        this.throttle = throttle;
+        this.throttles = throttles;
     }
 
     /** Serves requests until the receiver closes the stream. */
@@ -61,8 +62,9 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
         try (SeedContent seed = offer(open)) {
             stream.send(encode(seed.manifest()));
             var reader = new SeedReader(seed);
+            IoThrottle throttle = throttles.apply(ByteStrings.uuid(open.getGroupId()));
             while (true) {
-                sendFile(stream.receive(), reader, stream);
+                sendFile(stream.receive(), reader, throttle, stream);
             }
         } finally {
             permits.release();
@@ -78,7 +80,11 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
         }
     }
 
-    private void sendFile(SeedRequest request, SeedReader reader, PeerPort.Stream<SeedResponse, SeedRequest> stream)
+    private static void sendFile(
+            SeedRequest request,
+            SeedReader reader,
+            IoThrottle throttle,
+            PeerPort.Stream<SeedResponse, SeedRequest> stream)
             throws IOException {
         if (!request.hasRead()) {
             throw new SeedRejectedException("expected a request for a file, but got " + request.getRequestCase());

@@ -9,7 +9,6 @@ import io.raftlog.broker.runtime.PeerPorts;
 import io.raftlog.log.BatchSpan;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
-import io.raftlog.log.Throttle;
 import io.raftlog.partition.seed.RaftLogHolds;
 import io.raftlog.partition.seed.ReplicaSeeding;
 import io.raftlog.partition.seed.ReplicaSpace;
@@ -79,7 +78,7 @@ class SeedTransferTest {
         ports = new PeerPorts(folder);
         sender = ports.start(1);
         receiver = ports.start(3);
-        sender.serveStreams(SeedSender.PARTITIONS, new SeedSender(this::offer, new Throttle(1L << 40)));
+        sender.serveStreams(SeedSender.PARTITIONS, new SeedSender(this::offer, group -> bytes -> true));
         source = new SeedReceiver(CompletableFuture.completedFuture(receiver), SeedSender.PARTITIONS);
     }
 
@@ -241,7 +240,8 @@ class SeedTransferTest {
         sender.serveStreams(
                 SeedSender.METADATA,
                 new SeedSender(
-                        (group, index) -> SeedContent.ofCheckpoint(POSITION, ByteBuffer.wrap(state)), bytes -> true));
+                        (group, index) -> SeedContent.ofCheckpoint(POSITION, ByteBuffer.wrap(state)),
+                        group -> bytes -> true));
         for (int i = 0; i < 4; i++) {
             source.open(1, GROUP, 1);
         }

@@ -243,17 +243,12 @@
 
 - subject: broker settings
   kafka: has about 340, many of them dynamic
-  raftlog: reports the node's own settings, and Kafka's where they apply. The cluster-wide defaults for topic settings and the log levels are dynamic, and the others are read-only
+  raftlog: reports the node's own settings, and Kafka's where they apply. The cluster-wide defaults for topic settings, the log levels and each node's replication throttles (64 KiB/s or more) are dynamic, and the others are read-only
   reason: a node's settings are in its configuration file
   matches:
     - {api: DescribeConfigs, request: 'resourceType=4,', field: 'results\[1(#\d)?].configs\[[^]]*].(readOnly|configSource)'}
     - {api: DescribeConfigs, request: 'resourceType=8,', field: 'results\[1(#\d)?].configs\[root].value'}
     - {api: IncrementalAlterConfigs, request: 'resourceType=(4|16),(?!.*log.retention.ms)', field: 'responses\[[^]]*].errorCode', raftlog: INVALID_REQUEST}
-
-- subject: "`--throttle` of `kafka-reassign-partitions`"
-  kafka: limits one reassignment
-  raftlog: is rejected, and nothing is moved. Omit the option
-  reason: "`seed.max.bytes.per.second` in [each node's configuration](configuration.md) limits all moves together"
 
 - subject: documentation of settings
   kafka: has its own texts
@@ -264,7 +259,7 @@
 
 - subject: feature levels
   kafka: supports a range for each feature, and `kafka-features` selects the level
-  raftlog: has one level each of `metadata.version` (that of Kafka 4.3), `group.version`, `streams.version` and `transaction.version`
+  raftlog: has one level each of `metadata.version` (that of Kafka 4.3), `group.version`, `streams.version` and `transaction.version` (2, KIP-890)
   reason: raftlog's own formats follow the [cluster level](../how-to/upgrade.md)
   matches:
     - {api: ApiVersions, field: 'finalizedFeaturesEpoch|supportedFeatures\[[^]]*].minVersion'}
@@ -383,16 +378,6 @@
   raftlog: raises it to at least one second
   reason: the timer repeats until the member's session expires, and would keep the coordinator busy
 
-- subject: whitespace within the value of a topic's setting
-  kafka: has no limit
-  raftlog: returns `INVALID_CONFIG` for more than 64 spaces in a row
-  reason: Kafka's parser takes quadratic time in them, and every node runs it
-
-- subject: aborted transactions of a partition
-  kafka: has no limit
-  raftlog: returns a retriable error to new transactions of a topic whose aborted ones exceed [its share of the heap](../design/write-path.md#producer-state)
-  reason: their index is in the heap, and a marker cannot be refused
-
 - subject: memory of groups
   kafka: has no limit
   raftlog: returns `COORDINATOR_LOAD_IN_PROGRESS` for new groups and members above `group.max.bytes`, which follows the heap, and `POLICY_VIOLATION` for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks, where a task counts once for each of its source topics. A subtopology id has at most 255 characters
@@ -416,11 +401,6 @@
   kafka: is 15 minutes by default
   raftlog: is one hour by default
   reason: Flink's exactly-once sink requests one hour by default
-
-- subject: "`transaction.version`"
-  kafka: can be lowered
-  raftlog: is always 2 (KIP-890)
-  reason: older clients fall back to the first version of the protocol automatically
 
 - subject: unused transactional ids
   kafka: keeps all for seven days

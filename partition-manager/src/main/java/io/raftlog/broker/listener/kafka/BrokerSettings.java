@@ -7,6 +7,7 @@ import io.raftlog.broker.api.RequestMetadata;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeConfig.Listener;
 import io.raftlog.broker.config.TopicDefaultKeys;
+import io.raftlog.metadata.ReplicationQuota;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.NodeAddress;
 import java.util.ArrayList;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The broker configs of this node: the settings of its configuration file, plus their equivalents under Kafka's names,
  * which management UIs and Kafka Connect read. The empty resource name denotes the cluster-wide dynamic configs
- * (KIP-226), which are the defaults for topic settings. All others are read-only.
+ * (KIP-226), which are the defaults for topic settings. Each node also has dynamic replication throttles. All other
+ * configs are read-only.
  *
  * <p>Thread-safe.
  */
@@ -73,6 +75,7 @@ final class BrokerSettings implements ConfigResources {
         addFixed(settings);
         addTopicDefaults(settings);
         addConfigured(settings);
+        addThrottles(settings);
         return CompletableFuture.completedFuture(List.copyOf(settings.values()));
     }
 
@@ -166,6 +169,21 @@ final class BrokerSettings implements ConfigResources {
         }
     }
 
+    private void addThrottles(Map<String, Setting> settings) {
+        ConfigSource source = ConfigSource.DYNAMIC_BROKER_CONFIG;
+        backend.metadata()
+                .image()
+                .membership()
+                .repair()
+                .throttles()
+                .getOrDefault(backend.nodeId(), Map.of())
+                .forEach((key, rate) -> {
+                    List<Synonym> synonyms = List.of(new Synonym(key, rate.toString(), source));
+                    settings.put(
+                            key, new Setting(key, rate.toString(), source, false, ConfigDef.Type.LONG, null, synonyms));
+                });
+    }
+
     private static void add(
             Map<String, Setting> settings,
             String name,
@@ -179,8 +197,8 @@ final class BrokerSettings implements ConfigResources {
     }
 
     /**
-     * Changes the cluster's defaults for topics. Any other change is refused, except a deletion, which succeeds without
-     * effect: Kafka's tools delete the throttles of all brokers after each reassignment.
+     * Changes the cluster's defaults for topics, or this node's throttles. Any other change is refused, except a
+     * deletion, which succeeds without effect.
      */
     @Override
     public CompletableFuture<?> alter(
@@ -188,25 +206,30 @@ final class BrokerSettings implements ConfigResources {
         if (!name.isEmpty()) {
             requireThisNode(name, backend);
         }
-        List<ConfigChange.Operation> ofDefaults = new ArrayList<>();
+        List<ConfigChange.Operation> dynamic = new ArrayList<>();
         for (ConfigChange.Operation operation : change.operations()) {
-            if (name.isEmpty() && TopicDefaultKeys.topicKey(operation.key()).isPresent()) {
-                ofDefaults.add(operation);
+            if (name.isEmpty() ? TopicDefaultKeys.topicKey(operation.key()).isPresent() : isThrottle(operation.key())) {
+                dynamic.add(operation);
             } else if (operation.type() != OpType.DELETE) {
                 throw new InvalidRequestException(whyRefused(operation.key()));
             }
         }
-        return !name.isEmpty() || (ofDefaults.isEmpty() && !change.replacesAll())
-                ? CompletableFuture.completedFuture(null)
-                : backend.handlers()
-                        .configs()
-                        .alterTopicDefaults(caller, new ConfigChange(ofDefaults, change.replacesAll()), validateOnly);
+        if (dynamic.isEmpty() && !change.replacesAll()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        var accepted = new ConfigChange(dynamic, change.replacesAll());
+        return name.isEmpty()
+                ? backend.handlers().configs().alterTopicDefaults(caller, accepted, validateOnly)
+                : backend.handlers().configs().alterThrottles(caller, backend.nodeId(), accepted, validateOnly);
+    }
+
+    private static boolean isThrottle(String key) {
+        return ReplicationQuota.definitions().names().contains(key);
     }
 
     private static String whyRefused(String key) {
-        if (key.endsWith(".replication.throttled.rate")) {
-            return key + " cannot be changed while a node runs (leave out --throttle; seed.max.bytes.per.second in each"
-                    + " node's configuration limits all moves)";
+        if (isThrottle(key)) {
+            return key + " has no default (set it for each node: --entity-name)";
         }
         return TopicDefaultKeys.topicKey(key).isPresent()
                 ? key + " is the same on all nodes (set it for the default broker: --entity-default)"
