@@ -32,6 +32,9 @@ public final class Impairment {
     /** For how many updates a node that was starved goes on reporting that delay: five minutes. */
     static final int STARVATION_MEMORY_UPDATES = 600;
 
+    /** Each further starvation within that time doubles how long the node must be well again, up to 48 s. */
+    private static final int MAX_RECOVERY_UPDATES = 16 * STABLE_UPDATES;
+
     /**
      * What this node knows.
      *
@@ -50,6 +53,7 @@ public final class Impairment {
     private volatile Optional<String> reason = Optional.empty();
     private volatile long reportedDelayMs;
     private int contradictions;
+    private int recoveryUpdates = STABLE_UPDATES;
     private long starvedDelayMs;
     private long updatesSinceStarved = STARVATION_MEMORY_UPDATES;
 
@@ -63,7 +67,13 @@ public final class Impairment {
                 .or(() -> starved)
                 .or(() -> brokenLink(now.peers()))
                 .or(() -> staleMetadata(now));
-        if (found.isPresent() == reason.isPresent() || ++contradictions == STABLE_UPDATES) {
+        if (found.isPresent() == reason.isPresent()
+                || ++contradictions == (reason.isPresent() ? recoveryUpdates : STABLE_UPDATES)) {
+            if (reason.isEmpty() && found.isPresent() && updatesSinceStarved >= STARVATION_MEMORY_UPDATES) {
+                recoveryUpdates = STABLE_UPDATES;
+            } else if (reason.isEmpty() && starved.isPresent()) {
+                recoveryUpdates = Math.min(2 * recoveryUpdates, MAX_RECOVERY_UPDATES);
+            }
             reason = found;
             contradictions = 0;
         }

@@ -74,6 +74,18 @@ class ImpairmentTest {
         assertThat(impairment.schedulingDelayMs()).isZero();
     }
 
+    @Test
+    void aNodeThatStarvesWheneverItLeadsStaysAwayLongerEachTime() {
+        for (int round = 0; round < 4; round++) {
+            observeDelay(impairment, Impairment.STABLE_UPDATES, 90, 0);
+            observeDelay(impairment, (Impairment.STABLE_UPDATES << round) - 1, 0, 0);
+            assertThat(impairment.reason()).isPresent();
+
+            observeDelay(impairment, 1, 0, 0);
+            assertThat(impairment.reason()).isEmpty();
+        }
+    }
+
     private static void observeDelay(Impairment node, int times, long ownMs, long peerMs) {
         Map<Integer, NodeCondition> peers = Map.of(3, new NodeCondition(false, 1, peerMs, false, Set.of(), Set.of()));
         for (int i = 0; i < times; i++) {
