@@ -235,10 +235,12 @@ record Consensus(
     private static void serveSeeds(NodeContext node, PeerPort port, SeedOffers partitions, SeedOffers metadata) {
         var throttle = new Throttle(node.config().limits().seedBytesPerSecond());
         var quota = new SeedThrottle(ReplicationQuota.LEADER, node.config().nodeId(), node.images()::latest);
-        var sender =
-                new SeedSender(partitions, group -> bytes -> quota.of(group).acquire(bytes) && throttle.acquire(bytes));
+        var sender = new SeedSender(
+                partitions,
+                group -> bytes -> quota.of(group).acquire(bytes) && throttle.acquire(bytes),
+                group -> ReplicationQuota.mayThrottle(node.images().latest(), PartitionId.fromUuid(group)));
         node.resources().add(port.serveStreams(SeedSender.PARTITIONS, sender));
-        node.resources().add(port.serveStreams(SeedSender.METADATA, new SeedSender(metadata, group -> bytes -> true)));
+        node.resources().add(port.serveStreams(SeedSender.METADATA, new SeedSender(metadata)));
     }
 
     private static MetadataStateMachine openMetadata(

@@ -23,10 +23,12 @@ import io.raftlog.log.LogSettings;
 import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.metadata.ReplicationQuota;
+import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.raft.FailStop;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
@@ -68,6 +70,12 @@ record Storage(
         ExecutorService downloads =
                 Executors.newFixedThreadPool(MAX_SEED_DOWNLOADS, DaemonThreads.numbered("raftlog-seeds"));
         node.resources().add(downloads::shutdown);
+        // A throttled download may take days, so repairs must not wait for its thread.
+        ExecutorService throttledDownloads =
+                Executors.newFixedThreadPool(MAX_SEED_DOWNLOADS, DaemonThreads.numbered("raftlog-throttled-seeds"));
+        node.resources().add(throttledDownloads::shutdown);
+        Function<PartitionId, Executor> downloadsOf =
+                id -> ReplicationQuota.mayThrottle(node.images().latest(), id) ? throttledDownloads : downloads;
         var files = new FileCache(OpenFileLimit.now().sealedSegments());
         // The indexes get half of the heap share. The other half is for the segment objects.
         var indexes = new IndexBudget(HeapShare.SEGMENTS.bytes() / 2);
@@ -87,7 +95,7 @@ record Storage(
                                 new SeedThrottle(ReplicationQuota.FOLLOWER, config.nodeId(), node.images()::latest)
                                         ::of),
                         space,
-                        downloads),
+                        downloadsOf),
                 node.meter());
         node.resources()
                 .add(node.tasks().create("replica-state", () -> state.update(replicas, System.nanoTime())))

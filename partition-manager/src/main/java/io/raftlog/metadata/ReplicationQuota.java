@@ -48,15 +48,27 @@ public enum ReplicationQuota {
     /** The bytes per second that this replica shares with the node's other throttled ones; empty if it is not throttled. */
     public Optional<Long> bytesPerSecond(MetadataImage image, PartitionId partition, int nodeId) {
         String replica = partition.partition() + ":" + nodeId;
-        return Optional.ofNullable(image.membership()
-                        .repair()
-                        .throttles()
-                        .getOrDefault(nodeId, Map.of())
-                        .get(rateKey()))
-                .filter(rate -> image.topic(partition.topicId()).stream()
-                        .flatMap(topic -> Stream.of(
-                                topic.configs().getOrDefault(replicasKey(), "").split(",", -1)))
-                        .map(String::trim)
-                        .anyMatch(listed -> listed.equals("*") || listed.equals(replica)));
+        Long rate = image.membership()
+                .repair()
+                .throttles()
+                .getOrDefault(nodeId, Map.of())
+                .get(rateKey());
+        return Optional.ofNullable(rate)
+                .filter(set -> listed(image, partition).anyMatch(each -> each.equals("*") || each.equals(replica)));
+    }
+
+    /** Whether any node may throttle the copies of this partition. */
+    public static boolean mayThrottle(MetadataImage image, PartitionId partition) {
+        return !image.membership().repair().throttles().isEmpty()
+                && Stream.of(values())
+                        .flatMap(quota -> quota.listed(image, partition))
+                        .anyMatch(each -> each.equals("*") || each.startsWith(partition.partition() + ":"));
+    }
+
+    private Stream<String> listed(MetadataImage image, PartitionId partition) {
+        return image.topic(partition.topicId()).stream()
+                .flatMap(topic -> Stream.of(
+                        topic.configs().getOrDefault(replicasKey(), "").split(",", -1)))
+                .map(String::trim);
     }
 }

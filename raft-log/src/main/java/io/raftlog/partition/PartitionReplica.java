@@ -55,9 +55,13 @@ public final class PartitionReplica implements LocalPartition {
      * The dependencies for seeding, in which a replica that cannot catch up from the Raft log downloads the files of
      * another replica.
      *
-     * @param executor runs the blocking downloads; its thread count limits the number of concurrent downloads
+     * @param executors for each partition, runs the blocking downloads; a thread count limits the number of concurrent downloads
      */
-    public record Seeds(SeedSource source, ReplicaSpace space, Executor executor) {}
+    public record Seeds(SeedSource source, ReplicaSpace space, Function<PartitionId, Executor> executors) {
+        public Seeds(SeedSource source, ReplicaSpace space, Executor executor) {
+            this(source, space, (Function<PartitionId, Executor>) id -> executor);
+        }
+    }
 
     /** Receives the events of a replica on the thread that causes them. Its methods must not block. */
     public interface Observer {

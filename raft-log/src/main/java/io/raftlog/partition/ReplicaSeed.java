@@ -59,8 +59,13 @@ final class ReplicaSeed implements Closeable {
         this.settings = settings;
         this.space = seeds.space();
         this.source = seeds.source();
-        this.seeding =
-                new ReplicaSeeding(id.asUuid(), directory, this::open, seeds.space(), seeds.executor(), this::check);
+        this.seeding = new ReplicaSeeding(
+                id.asUuid(),
+                directory,
+                this::open,
+                seeds.space(),
+                task -> seeds.executors().apply(id).execute(task),
+                this::check);
     }
 
     ReplicaSpace space() {

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,25 +45,39 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
 
     private final SeedOffers offers;
     private final Function<UUID, IoThrottle> throttles;
-    private final Semaphore permits = new Semaphore(MAX_STREAMS);
+    private final Predicate<UUID> isSlowed;
+    private final Semaphore ordinaryPermits = new Semaphore(MAX_STREAMS);
+    private final Semaphore slowedPermits = new Semaphore(MAX_STREAMS);
 
-    /** @param throttles the throttle for the seed of each group */
-    public SeedSender(SeedOffers offers, Function<UUID, IoThrottle> throttles) {
+    /** Creates a sender without a throttle. */
+    public SeedSender(SeedOffers offers) {
+        this(offers, group -> bytes -> true, group -> false);
+    }
+
+    /**
+     * @param throttles the throttle for the seed of each group
+     * @param isSlowed whether an operator has throttled a group's seed. It may take days, so repairs must not wait for its stream
+     */
+    public SeedSender(SeedOffers offers, Function<UUID, IoThrottle> throttles, Predicate<UUID> isSlowed) {
         this.offers = offers;
         this.throttles = throttles;
+        this.isSlowed = isSlowed;
     }
 
     /** Serves requests until the receiver closes the stream. */
     @Override
     public void serve(PeerPort.Stream<SeedResponse, SeedRequest> stream) throws IOException {
         SeedRequest.Open open = stream.receive().getOpen();
+        UUID groupId = orRejected(() -> ByteStrings.uuid(open.getGroupId()));
+        Semaphore permits = orRejected(() -> isSlowed.test(groupId)) ? slowedPermits : ordinaryPermits;
         if (!permits.tryAcquire()) {
             throw new SeedUnavailableException("this node is already sending " + MAX_STREAMS + " seeds");
         }
-        try (SeedContent seed = offer(open)) {
+        try (SeedContent seed =
+                orRejected(() -> fromDisk(() -> offers.offer(groupId, open.getAtLeastIndex(), open.getHeldOffset())))) {
             stream.send(encode(seed.manifest()));
             var reader = new SeedReader(seed);
-            IoThrottle throttle = throttles.apply(ByteStrings.uuid(open.getGroupId()));
+            IoThrottle throttle = throttles.apply(groupId);
             while (true) {
                 sendFile(stream.receive(), reader, throttle, stream);
             }
@@ -71,10 +86,9 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
         }
     }
 
-    private SeedContent offer(SeedRequest.Open request) throws IOException {
+    private static <T> T orRejected(Lookup<T> byGroupId) throws IOException {
         try {
-            return fromDisk(() -> offers.offer(
-                    ByteStrings.uuid(request.getGroupId()), request.getAtLeastIndex(), request.getHeldOffset()));
+            return byGroupId.run();
         } catch (IllegalArgumentException e) {
             throw new SeedRejectedException("invalid group id: " + e.getMessage(), e);
         }
@@ -109,7 +123,7 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
         }
     }
 
-    private interface DiskRead<T> {
+    private interface Lookup<T> {
         T run() throws IOException;
     }
 
@@ -117,7 +131,7 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
      * Runs a read, and logs a disk failure. The node that receives the seed logs the failure too, but the faulty disk
      * is on this node.
      */
-    private static <T> T fromDisk(DiskRead<T> read) throws IOException {
+    private static <T> T fromDisk(Lookup<T> read) throws IOException {
         try {
             return read.run();
         } catch (SeedUnavailableException | SeedRejectedException refused) {

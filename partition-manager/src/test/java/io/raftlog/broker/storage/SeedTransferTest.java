@@ -44,6 +44,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -78,7 +79,7 @@ class SeedTransferTest {
         ports = new PeerPorts(folder);
         sender = ports.start(1);
         receiver = ports.start(3);
-        sender.serveStreams(SeedSender.PARTITIONS, new SeedSender(this::offer, group -> bytes -> true));
+        sender.serveStreams(SeedSender.PARTITIONS, new SeedSender(this::offer));
         source = new SeedReceiver(CompletableFuture.completedFuture(receiver), SeedSender.PARTITIONS);
     }
 
@@ -234,14 +235,28 @@ class SeedTransferTest {
     }
 
     @Test
+    void aRepairGetsAStreamWhileThrottledSeedsHaveAllOfTheirs() throws Exception {
+        var throttled = new AtomicBoolean(true);
+        sender.serveStreams(
+                SeedSender.METADATA, new SeedSender(this::offer, group -> bytes -> true, group -> throttled.get()));
+        var seeds = new SeedReceiver(CompletableFuture.completedFuture(receiver), SeedSender.METADATA);
+        for (int i = 0; i < 4; i++) {
+            seeds.open(1, GROUP, 1);
+        }
+        assertThatThrownBy(() -> seeds.open(1, GROUP, 1)).hasMessageContaining("already sending");
+
+        throttled.set(false);
+
+        seeds.open(1, GROUP, 1).close();
+    }
+
+    @Test
     void aCheckpointLargerThanAFrameArrivesWhileAllStreamsForPartitionsAreTaken() throws Exception {
         byte[] state = new byte[(21 << 20) + 1];
         new Random(1).nextBytes(state);
         sender.serveStreams(
                 SeedSender.METADATA,
-                new SeedSender(
-                        (group, index) -> SeedContent.ofCheckpoint(POSITION, ByteBuffer.wrap(state)),
-                        group -> bytes -> true));
+                new SeedSender((group, index) -> SeedContent.ofCheckpoint(POSITION, ByteBuffer.wrap(state))));
         for (int i = 0; i < 4; i++) {
             source.open(1, GROUP, 1);
         }
