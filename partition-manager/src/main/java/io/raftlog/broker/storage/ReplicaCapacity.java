@@ -28,7 +28,7 @@ public record ReplicaCapacity(int replicas, String limit) {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCapacity.class);
 
     /**
-     * The threads budgeted per replica: four for an idle leader, plus a margin for the extra threads of elections.
+     * The threads budgeted per replica: two when it is idle, plus a margin for the extra threads of elections.
      */
     private static final int THREADS_PER_REPLICA = 6;
     /** The threads reserved for the node itself and for clients. */

@@ -183,6 +183,11 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     }
 
     @Override
+    public boolean isDataOnlyOnDisk(long index) {
+        return recent.get(index) == null;
+    }
+
+    @Override
     public CompletableFuture<ByteString> read(LogEntryProto entry, TransactionContext context) {
         ByteString inMemory = recent.get(entry.getIndex());
         if (inMemory != null) {

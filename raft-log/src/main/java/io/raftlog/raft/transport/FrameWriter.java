@@ -2,6 +2,8 @@ package io.raftlog.raft.transport;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,6 +20,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 final class FrameWriter {
     private static final int BUFFER_BYTES = 64 << 10;
     private static final long IDLE = -1;
+    private static final ThreadLocal<Set<FrameWriter>> CORKED = new ThreadLocal<>();
 
     private final ConcurrentLinkedQueue<Frame> queue = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean writing = new AtomicBoolean();
@@ -41,6 +44,27 @@ final class FrameWriter {
         }
         unwrittenBytes.addAndGet(frame.weight());
         queue.add(frame);
+        Set<FrameWriter> corked = CORKED.get();
+        if (corked == null) {
+            flush();
+        } else {
+            corked.add(this);
+        }
+    }
+
+    /** Runs a task, and writes the frames of its thread only when it ends. The task must not wait for a reply. */
+    static void corked(Runnable task) {
+        Set<FrameWriter> writers = new HashSet<>();
+        CORKED.set(writers);
+        try {
+            task.run();
+        } finally {
+            CORKED.remove();
+            writers.forEach(FrameWriter::flush);
+        }
+    }
+
+    private void flush() {
         // Check the queue again after clearing the flag. Another thread may have added a frame in the meantime and
         // failed to acquire the flag.
         while (!queue.isEmpty() && writing.compareAndSet(false, true)) {

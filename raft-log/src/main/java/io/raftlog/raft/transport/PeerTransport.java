@@ -27,8 +27,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -50,7 +53,6 @@ import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
-import org.apache.ratis.thirdparty.com.google.common.util.concurrent.MoreExecutors;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
@@ -63,8 +65,8 @@ import org.slf4j.LoggerFactory;
  * The RPC transport between Raft servers. All groups share one connection from each node to each other node.
  *
  * <p>Ratis' gRPC transport opens two streams for each group and follower, and a record passes through six threads. Each
- * thread switch costs as much as writing the record. In this transport, the thread that creates an append also writes
- * it, and the thread that reads it also handles it.
+ * thread switch costs as much as writing the record. In this transport, one thread creates and writes the appends of
+ * all groups to a peer, and the thread that reads an append also handles it.
  *
  * <p>Thread-safe.
  */
@@ -118,8 +120,19 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final AppendBudget appends = new AppendBudget(MAX_IN_FLIGHT_BYTES, MAX_CATCH_UP_BYTES);
     private final ScheduledExecutorService timeoutExecutor =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-peers-watch"));
-    private final ScheduledExecutorService heartbeatExecutor =
-            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-heartbeats"));
+    private final ScheduledThreadPoolExecutor heartbeatExecutor =
+            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raft-heartbeats"), new DiscardPolicy());
+    private final Map<RaftPeerId, Executor> senders = new ConcurrentHashMap<>();
+    /** Has a thread for each peer that has appends, and for each appender that waits for a disk, a lock or a reply. */
+    private final ThreadPoolExecutor senderThreads = new ThreadPoolExecutor(
+            0,
+            Integer.MAX_VALUE,
+            1,
+            TimeUnit.MINUTES,
+            new SynchronousQueue<>(),
+            DaemonThreads.named("raft-appends"),
+            new DiscardPolicy());
+
     private final ThreadPoolExecutor blockingCalls;
     private volatile @Nullable PeerListener listener;
 
@@ -160,6 +173,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     @Override
     public synchronized void start() throws IOException {
+        heartbeatExecutor.setRemoveOnCancelPolicy(true);
         blockingCalls.prestartAllCoreThreads();
         listener = PeerListener.open(bind, admission.tls(), calls, budgets);
         long period = Math.max(1, timeout.toMillis() / 4);
@@ -188,6 +202,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         timeoutExecutor.shutdownNow();
         heartbeatExecutor.shutdownNow();
         peers.close();
+        senderThreads.shutdown();
         blockingCalls.shutdown();
         if (listener != null) {
             listener.close();
@@ -323,7 +338,20 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         // On a leader, Ratis uses the same executor for the blocking call of a leadership transfer.
         return leader == null || leader.equals(server.getId())
                 ? blockingCalls
-                : replies.computeIfAbsent(leader, first -> MoreExecutors.newSequentialExecutor(blockingCalls));
+                : replies.computeIfAbsent(leader, first -> new RoundExecutor(blockingCalls));
+    }
+
+    /** Returns the executor on which all appenders to a follower take turns. A task may block only on that follower. */
+    Executor senderTo(RaftPeerId follower) {
+        return senders.computeIfAbsent(follower, first -> new RoundExecutor(senderThreads));
+    }
+
+    void runBlockingStep(Runnable step) {
+        senderThreads.execute(step);
+    }
+
+    ScheduledFuture<?> schedule(Runnable wake, long delayNanos) {
+        return heartbeatExecutor.schedule(wake, delayNanos, TimeUnit.NANOSECONDS);
     }
 
     private void sendHeartbeats() {

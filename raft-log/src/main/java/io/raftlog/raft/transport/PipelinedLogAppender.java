@@ -1,23 +1,28 @@
 package io.raftlog.raft.transport;
 
 import io.raftlog.raft.NoSpaceException;
-import io.raftlog.raft.workaround.LatchedSignal;
 import io.raftlog.raft.workaround.RequestEntries;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppenderBase;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * (Raft dissertation §10.2.2). If there are no entries, it sends heartbeats, unless {@linkplain CoalescedHeartbeats
  * coalesced ones} replace them.
  *
- * <p>Requests are sent by the appender's thread, and replies are handled by the connection's reader thread.
+ * <p>An appender has no thread. It runs in steps, one at a time, on the {@linkplain PeerTransport#senderTo sender} that all groups
+ * share. Replies are handled by the connection's reader thread.
  */
 final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHeartbeats.Sender {
     private static final Logger LOG = LoggerFactory.getLogger(PipelinedLogAppender.class);
@@ -44,7 +50,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
      */
     private static final int MAX_DOUBLINGS = 4;
 
-    /** The maximum sleep while heartbeats are coalesced. {@link #notConfirmed} wakes the thread earlier. */
+    /** The maximum sleep while heartbeats are coalesced. {@link #notConfirmed} wakes the appender earlier. */
     private static final long COALESCED_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final long READ_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -59,14 +65,14 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private volatile boolean inSync;
 
     /**
-     * The higher term that the follower has reported, or 0. The sending thread handles it, because that needs a lock that may wait
-     * for the disk, and the thread that reads the replies serves all groups.
+     * The higher term that the follower has reported, or 0. A step handles it, because that needs a lock that may
+     * wait for the disk, and the thread that reads the replies serves all groups.
      */
     private final AtomicLong followerTerm = new AtomicLong();
 
     /** Whether the follower had no disk space for the last committed entries. */
     private volatile boolean refusedForSpace;
-    /** Whether the last attempt to reserve append budget failed. Confined to the sending thread. */
+    /** Whether the last attempt to reserve append budget failed. Used only by steps. */
     private boolean overBudget;
 
     /** The highest commit index that was sent to the follower. */
@@ -77,13 +83,23 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     private volatile long heartbeatTriggeredNanos = System.nanoTime() - READ_TIMEOUT_NANOS;
 
-    private final LatchedSignal work = new LatchedSignal();
+    private final Executor sender;
+    /** The wake-ups since the appender was last idle. It starts above 0, so that no step runs before {@link #start}. */
+    private final AtomicLong wakeUps = new AtomicLong(1);
+
+    private volatile boolean stopped;
+    /** Guarded by this, as is {@link #blockedThread}. */
+    private @Nullable ScheduledFuture<?> timer;
+
+    private @Nullable Thread blockedThread;
+
     private volatile long pausedUntilNanos = System.nanoTime();
 
     PipelinedLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
         super(server, leader, follower);
         RequestEntries.replaceIn(this);
         this.rounds = getServerRpc().rounds(server.getMemberId().getGroupId());
+        this.sender = getServerRpc().senderTo(follower.getId());
         this.term = server.getInfo().getCurrentTerm();
         this.lag = new FollowerLag(follower.getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX, System.nanoTime());
     }
@@ -109,21 +125,103 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     @Override
-    public void run() throws IOException, InterruptedException {
-        rounds.register(this);
-        getServerRpc().heartbeats().add(this);
-        try {
-            sendWhileRunning();
-        } catch (IOException | RuntimeException e) {
-            if (getServer().getInfo().isLeader() && getServer().getInfo().getCurrentTerm() == term) {
-                throw e;
+    public synchronized void start() {
+        if (!stopped) {
+            rounds.register(this);
+            getServerRpc().heartbeats().add(this);
+            sender.execute(this::step);
+        }
+    }
+
+    @Override
+    public void run() {
+        throw new UnsupportedOperationException("the appender's own thread is never started");
+    }
+
+    @Override
+    public boolean isRunning() {
+        return !stopped && super.isRunning();
+    }
+
+    /** Does not wait for a step in progress. Ratis builds no request in a later term, so that step is like a delayed message. */
+    @Override
+    public CompletableFuture<LifeCycle.State> stopAsync() {
+        synchronized (this) {
+            stopped = true;
+            if (timer != null) {
+                timer.cancel(false);
             }
-            // The next leader may already have truncated the entries that this appender was reading.
-            LOG.debug("{}: failed after the end of its leadership", this, e);
+            if (blockedThread != null) {
+                blockedThread.interrupt();
+            }
+        }
+        getServerRpc().heartbeats().remove(this);
+        rounds.unregister(this);
+        getServerRpc().activity().inSyncChanged();
+        return super.stopAsync();
+    }
+
+    /** A part of a step. It returns the rest of the step if that may block on anything but the follower, and otherwise null. */
+    private interface Part {
+        @Nullable
+        Part run() throws IOException;
+    }
+
+    private void wake() {
+        if (wakeUps.getAndIncrement() == 0) {
+            sender.execute(this::step);
+        }
+    }
+
+    private void step() {
+        if (isRunning()) {
+            run(this::sendWhatIsDue, wakeUps.get());
+        }
+    }
+
+    private void run(Part part, long handledWakeUps) {
+        try {
+            Part blocking = part.run();
+            if (blocking != null) {
+                getServerRpc().runBlockingStep(() -> run(() -> runInterruptibly(blocking), handledWakeUps));
+                return;
+            }
+            long waitNanos = waitNanos();
+            if (waitNanos > 0 && wakeUps.compareAndSet(handledWakeUps, 0)) {
+                wakeAfter(waitNanos);
+            } else {
+                sender.execute(this::step);
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            // After the end of the leadership, the next leader may have truncated the entries that were being read.
+            if (isRunning() && getServer().getInfo().getCurrentTerm() == term) {
+                LOG.warn("{} failed, and is replaced", this, e);
+                getLeaderState().restart(this);
+            }
+        }
+    }
+
+    private @Nullable Part runInterruptibly(Part part) throws IOException {
+        setBlockedThread(Thread.currentThread());
+        try {
+            return part.run();
         } finally {
-            getServerRpc().heartbeats().remove(this);
-            rounds.unregister(this);
-            getServerRpc().activity().inSyncChanged();
+            setBlockedThread(null);
+        }
+    }
+
+    private synchronized void setBlockedThread(@Nullable Thread thread) {
+        blockedThread = thread;
+    }
+
+    /** Keeps an earlier timer, so that a busy appender does not set one for each entry. */
+    private synchronized void wakeAfter(long nanos) {
+        long left = timer == null ? 0 : timer.getDelay(TimeUnit.NANOSECONDS);
+        if (!stopped && (left <= 0 || left > nanos)) {
+            if (timer != null && left > 0) {
+                timer.cancel(false);
+            }
+            timer = getServerRpc().schedule(this::wake, nanos);
         }
     }
 
@@ -144,24 +242,53 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         }
     }
 
-    private void sendWhileRunning() throws IOException, InterruptedException {
-        while (isRunning()) {
-            if (followerTerm.get() != 0) {
+    private @Nullable Part sendWhatIsDue() throws IOException {
+        if (followerTerm.get() != 0) {
+            return () -> {
                 onFollowerTerm(followerTerm.getAndSet(0));
-            }
-            updateInSync();
-            if (shouldSendAppendEntries() && !isPaused()) {
-                IOException refusal = getServerRpc().refusal(getFollowerId());
-                if (refusal == null) {
-                    sendNext();
-                } else {
-                    // A connection attempt to the follower has just failed, so fail without building a request.
-                    failed(window.run(), refusal);
-                }
-            }
-            getLeaderState().checkHealth(getFollower());
-            work.await(waitNanos());
+                return null;
+            };
         }
+        updateInSync();
+        if (!shouldSendAppendEntries() || isPaused()) {
+            return null;
+        }
+        IOException refusal = getServerRpc().refusal(getFollowerId());
+        if (refusal != null) {
+            // A connection attempt to the follower has just failed, so fail without building a request.
+            failed(window.run(), refusal);
+            return null;
+        }
+        TermIndex firstAvailable = hasSnapshotUpToNext() ? null : shouldNotifyToInstallSnapshot();
+        if (firstAvailable != null) {
+            return () -> {
+                notifyInstallSnapshot(firstAvailable);
+                return appendIfDue(NO_ENTRIES);
+            };
+        }
+        // Nothing may throw between the reservation and the append, which releases it.
+        boolean needsDisk = needsDisk();
+        long bytes = !window.isFull() && catchUpPauseNanos() <= 0 ? acquireBudget() : NO_ENTRIES;
+        return bytes != NO_ENTRIES && needsDisk ? () -> appendIfDue(bytes) : appendIfDue(bytes);
+    }
+
+    private @Nullable Part appendIfDue(long bytes) throws IOException {
+        if (bytes != NO_ENTRIES || getHeartbeatWaitTimeMs() <= 0) {
+            append(bytes);
+        }
+        return null;
+    }
+
+    /** The cache drops the oldest data first, so the first entry with data decides. */
+    private boolean needsDisk() throws IOException {
+        long next = getFollower().getNextIndex();
+        for (long index = next; index < next + RequestEntries.MAX_ENTRIES; index++) {
+            LogEntryProto entry = getRaftLog().get(index);
+            if (entry == null || LogProtoUtils.isStateMachineDataEmpty(entry)) {
+                return entry != null && ((AppendValidator) getServer().getStateMachine()).isDataOnlyOnDisk(index);
+            }
+        }
+        return false;
     }
 
     @Override
@@ -176,27 +303,14 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         return sentCommitIndex < announced && getFollower().getMatchIndex() >= announced;
     }
 
-    private void sendNext() throws IOException {
-        TermIndex firstAvailable = hasSnapshotUpToNext() ? null : shouldNotifyToInstallSnapshot();
-        if (firstAvailable != null) {
-            notifyInstallSnapshot(firstAvailable);
-        }
-        long bytes =
-                firstAvailable == null && !window.isFull() && catchUpPauseNanos() <= 0 ? acquireBudget() : NO_ENTRIES;
-        if (bytes != NO_ENTRIES || getHeartbeatWaitTimeMs() <= 0) {
-            append(bytes);
-        }
-    }
-
     /**
-     * Wakes the sending thread if there is something to send. Unlike the signal of the base class, this signal is not
-     * lost if it arrives just before the thread starts to wait. Ratis calls this method several times per entry, for
-     * every change of a commit index, so skipping needless wake-ups saves CPU.
+     * Schedules a step if there is something to send. Ratis calls this method several times per entry, for every change of
+     * a commit index, so skipping needless steps saves CPU.
      */
     @Override
     public void notifyLogAppender() {
         if (shouldSendAppendEntries()) {
-            work.signal();
+            wake();
         }
     }
 
@@ -211,7 +325,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         }
         boolean more = hasAppendEntries() || hasUnsentCommit();
         if (more && !window.isFull()) {
-            // Poll while the shared append budget is exhausted, because other groups do not wake this thread when they
+            // Poll while the shared append budget is exhausted, because other groups do not wake this appender when
+            // they
             // release their part.
             return overBudget ? BUDGET_POLL_NANOS : 0;
         }
@@ -228,7 +343,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     @Override
     public void triggerHeartbeat() {
         heartbeatTriggeredNanos = System.nanoTime();
-        notConfirmed();
+        resumeHeartbeats();
         super.triggerHeartbeat();
     }
 
@@ -267,9 +382,17 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     @Override
     public void notConfirmed() {
+        // No step runs while the sender is stuck in a write to this follower.
+        if (inSync && isRunning()) {
+            updateInSync();
+        }
+        resumeHeartbeats();
+    }
+
+    private void resumeHeartbeats() {
         if (coalesced) {
             coalesced = false;
-            work.signal();
+            wake();
         }
     }
 
@@ -398,7 +521,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             case NOT_LEADER -> {
                 LOG.info("{} refused an append: it is in term {}", getFollower().getName(), reply.getTerm());
                 followerTerm.set(reply.getTerm());
-                work.signal();
+                wake();
             }
             case INCONSISTENCY ->
                 window.end(
@@ -448,8 +571,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             LOG.debug("{}: the follower is not responding; will retry: {}", this, failure.getMessage());
         }
         pausedUntilNanos = System.nanoTime() + (RETRY_BACKOFF_NANOS << Math.min(count - 1, MAX_DOUBLINGS));
-        // Wake the sending thread to retry. It would otherwise sleep until the next heartbeat.
-        work.signal();
+        // Wake the appender to retry. It would otherwise sleep until the next heartbeat.
+        wake();
     }
 
     private void resendFrom(long oldestIndex) {

@@ -12,7 +12,7 @@ import org.apache.ratis.util.SizeInBytes;
  * record batch, so without this class a lagging follower would get requests of 16 MiB. The heartbeats of other groups
  * would wait behind each request.
  *
- * <p>Confined to the thread of its appender.
+ * <p>Used by one step of its appender at a time.
  */
 public final class RequestEntries extends DataQueue<EntryWithData> {
     public static final int MAX_BYTES = 2 << 20;

@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -29,7 +28,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.junit.jupiter.api.AfterEach;
@@ -99,8 +97,7 @@ class QuietThreadsTest {
         await().atMost(DEADLINE).until(() -> {
             long now = sleepsOf("raft-heartbeats");
             Activity activity = activity();
-            if (!activity.equals(last.getAndSet(activity))
-                    || activity.senderSleeps().size() != 2) {
+            if (!activity.equals(last.getAndSet(activity)) || activity.senderSleeps() == 0) {
                 idleSince.set(sleepsOf("raft-heartbeats"));
             }
             return now - idleSince.get() >= heartbeats;
@@ -118,14 +115,10 @@ class QuietThreadsTest {
         await().atMost(DEADLINE).until(() -> reporting.size() >= 2);
     }
 
-    /** @param senderSleeps the number of waits of each appender thread, by thread id */
-    private record Activity(long term, Map<Long, Long> senderSleeps) {}
+    private record Activity(long term, long senderSleeps) {}
 
     private Activity activity() {
-        return new Activity(
-                term(),
-                threadsIn(PipelinedLogAppender.class, "run")
-                        .collect(Collectors.toMap(ThreadInfo::getThreadId, ThreadInfo::getWaitedCount)));
+        return new Activity(term(), sleeps());
     }
 
     /** Ratis may ignore the first heartbeat that a read triggers, and wait for the group's next one. */
@@ -227,15 +220,8 @@ class QuietThreadsTest {
         return members;
     }
 
-    /** The total number of waits of the two appender threads. */
     private long sleeps() {
-        long[] senders = threadsIn(PipelinedLogAppender.class, "run")
-                .mapToLong(ThreadInfo::getThreadId)
-                .toArray();
-        assertThat(senders).hasSize(2);
-        return Stream.of(threads.getThreadInfo(senders))
-                .mapToLong(ThreadInfo::getWaitedCount)
-                .sum();
+        return sleepsOf("raft-appends");
     }
 
     /** The group's threads that are in this method now. */
