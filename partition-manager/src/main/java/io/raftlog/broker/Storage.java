@@ -3,6 +3,7 @@ package io.raftlog.broker;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNotes;
+import io.raftlog.broker.runtime.CpuLoad;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.DirectoryEpochs;
@@ -25,6 +26,7 @@ import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.metadata.ReplicationQuota;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
+import io.raftlog.partition.ProposalRounds;
 import io.raftlog.raft.FailStop;
 import java.time.Duration;
 import java.util.List;
@@ -86,7 +88,8 @@ record Storage(
                 directory,
                 new PartitionReplica.Settings(
                         new LogSettings(config.storage().segmentBytes(), INDEX_INTERVAL_BYTES, files, indexes),
-                        state.producers()::throttleOf),
+                        state.producers()::throttleOf,
+                        proposalRounds(node)),
                 node.threads().commits(),
                 new PartitionReplica.Seeds(
                         new SeedReceiver(
@@ -120,5 +123,13 @@ record Storage(
                 "raise segment.bytes and segment.ms of topics with many segments, or raise the heap");
         var epochs = new DirectoryEpochs(new LocalDisk(), directory.raft(), directory.hasData());
         return new Storage(directory, generation, epochs, halts, failStop, space, replicas, state);
+    }
+
+    private static ProposalRounds proposalRounds(NodeContext node) {
+        var load = new CpuLoad(node.threads().requests());
+        return new ProposalRounds(
+                load::isSaturated,
+                System::nanoTime,
+                (round, nanos) -> node.threads().timer().after(Duration.ofNanos(nanos), round));
     }
 }

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +35,10 @@ final class PartitionLeader {
      * @param maxEntryBytes largest total size of several batches in one entry; a larger batch gets an entry of its own
      * @param maxEntries largest number of entries in flight
      */
-    record Limits(int maxEntryBytes, int maxEntries, ProducerThrottle producers) {}
+    record Limits(int maxEntryBytes, int maxEntries, ProducerThrottle producers, ProposalRounds rounds) {}
+
+    /** This many waiting bytes do not wait for a round, because larger entries are no more efficient. */
+    static final int FULL_ENTRY_BYTES = 256 << 10;
 
     /**
      * @param bytes the batch's original buffer. It is not wrapped in a read-only view, because the bytes of such a view
@@ -57,7 +59,6 @@ final class PartitionLeader {
     private final Limits limits;
     private final Executor executor;
     private final Runnable onFailure;
-    private final ProposalPacer pacer;
     private final UnknownProducers unknown = new UnknownProducers();
 
     private final ArrayDeque<PendingBatch> waiting = new ArrayDeque<>();
@@ -67,8 +68,8 @@ final class PartitionLeader {
     private int waitingBytes;
     private int entriesInFlight;
     private boolean proposing;
-    /** Whether a task is scheduled to propose once the pacer's delay has passed. */
-    private boolean timerScheduled;
+    /** Whether the partition has joined a round that has not begun yet. */
+    private boolean awaitsRound;
 
     private boolean ended;
 
@@ -77,7 +78,6 @@ final class PartitionLeader {
      * @param executor proposes the next entry after the previous one completes, so that Ratis' callback thread does not
      *     block
      * @param onFailure called once, when a proposal fails
-     * @param pacer decides the delay between entries; must not be shared
      */
     PartitionLeader(
             long term,
@@ -85,8 +85,7 @@ final class PartitionLeader {
             RaftGroupHandle group,
             Limits limits,
             Executor executor,
-            Runnable onFailure,
-            ProposalPacer pacer) {
+            Runnable onFailure) {
         this.term = term;
         this.applied = applied;
         this.producers = new InFlightProducers(applied);
@@ -95,7 +94,6 @@ final class PartitionLeader {
         this.limits = limits;
         this.executor = executor;
         this.onFailure = onFailure;
-        this.pacer = pacer;
     }
 
     long term() {
@@ -280,12 +278,20 @@ final class PartitionLeader {
     private void proposeWaiting() {
         for (List<PendingBatch> entry = takeEntry(); entry != null; entry = takeEntry()) {
             List<PendingBatch> proposed = entry;
-            propose(proposed).whenComplete((reply, failure) -> settled(proposed, failure));
+            long proposedNanos = limits.rounds().nanoTime();
+            propose(proposed).whenComplete((reply, failure) -> settled(proposed, proposedNanos, failure));
         }
     }
 
+    private synchronized boolean mayPropose() {
+        return !ended
+                && !waiting.isEmpty()
+                && entriesInFlight < limits.maxEntries()
+                && (!awaitsRound || waitingBytes >= FULL_ENTRY_BYTES);
+    }
+
     private synchronized @Nullable List<PendingBatch> takeEntry() {
-        if (ended || proposing || waiting.isEmpty() || entriesInFlight >= limits.maxEntries() || isDelayed()) {
+        if (proposing || !mayPropose()) {
             return null;
         }
         var entry = new ArrayList<PendingBatch>();
@@ -309,31 +315,24 @@ final class PartitionLeader {
         }
         int taken = entry.stream().mapToInt(batch -> batch.meta().sizeBytes()).sum();
         waitingBytes -= taken;
-        pacer.begin(taken);
         proposing = true;
         entriesInFlight++;
         return entry;
     }
 
-    /**
-     * Whether the pacer delays the next entry; if so, schedules a timer to propose it. Called under the lock while
-     * batches are waiting.
-     */
-    private boolean isDelayed() {
-        long nanos = pacer.delayNanos(waitingBytes);
-        if (nanos > 0 && !timerScheduled) {
-            timerScheduled = true;
-            CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, executor)
-                    .execute(this::onDelayElapsed);
-        }
-        return nanos > 0;
-    }
-
-    private void onDelayElapsed() {
+    private void beginRound() {
         synchronized (this) {
-            timerScheduled = false;
+            awaitsRound = false;
         }
         proposeWaiting();
+    }
+
+    /**
+     * Whether waiting would enlarge the next entry. Producers that wait for each record send batches of one, and a delay would
+     * only slow them down.
+     */
+    private boolean hasBacklog(List<PendingBatch> entry) {
+        return (entry.size() > 1 || !waiting.isEmpty()) && entry.get(0).meta().count() > 1;
     }
 
     private CompletableFuture<ByteBuffer> propose(List<PendingBatch> entry) {
@@ -358,7 +357,7 @@ final class PartitionLeader {
         }
     }
 
-    private void settled(List<PendingBatch> entry, @Nullable Throwable failure) {
+    private void settled(List<PendingBatch> entry, long proposedNanos, @Nullable Throwable failure) {
         if (failure != null) {
             fail(entry, failure);
             return;
@@ -366,12 +365,14 @@ final class PartitionLeader {
         boolean more;
         synchronized (this) {
             entriesInFlight--;
-            pacer.settled();
+            awaitsRound = awaitsRound
+                    || (hasBacklog(entry)
+                            && limits.rounds().join(proposedNanos, () -> executor.execute(this::beginRound)));
             producers.removeApplied();
             for (PendingBatch batch : entry) {
                 pending.remove(batch.baseOffset());
             }
-            more = !waiting.isEmpty();
+            more = mayPropose();
         }
         if (more) {
             executor.execute(this::proposeWaiting);

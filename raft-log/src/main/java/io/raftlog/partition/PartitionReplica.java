@@ -45,9 +45,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PartitionReplica implements LocalPartition {
     /** @param producers supplies the throttle of each partition */
-    public record Settings(LogSettings log, Function<PartitionId, ProducerThrottle> producers) {
+    public record Settings(LogSettings log, Function<PartitionId, ProducerThrottle> producers, ProposalRounds rounds) {
         public Settings(int segmentBytes, int indexIntervalBytes) {
-            this(new LogSettings(segmentBytes, indexIntervalBytes), id -> ProducerThrottle.NONE);
+            this(new LogSettings(segmentBytes, indexIntervalBytes), id -> ProducerThrottle.NONE, ProposalRounds.NONE);
         }
     }
 
@@ -146,7 +146,7 @@ public final class PartitionReplica implements LocalPartition {
             PartitionId id, Path directory, Settings settings, Executor executor, Disk disk, @Nullable ReplicaSeed seed)
             throws IOException {
         var limits = new PartitionLeader.Limits(
-                MAX_ENTRY_BYTES, MAX_ENTRIES_IN_FLIGHT, settings.producers().apply(id));
+                MAX_ENTRY_BYTES, MAX_ENTRIES_IN_FLIGHT, settings.producers().apply(id), settings.rounds());
         var files = OpenFiles.open(directory, settings.log(), disk);
         return new PartitionReplica(id, new PartitionStateMachine(id, files, limits, executor, seed));
     }

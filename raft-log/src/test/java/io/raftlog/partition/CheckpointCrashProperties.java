@@ -88,7 +88,11 @@ class CheckpointCrashProperties {
             OpenFiles files = OpenFiles.open(DIRECTORY, SETTINGS, disk);
             log = files.log();
             machine = new PartitionStateMachine(
-                    id, files, new PartitionLeader.Limits(1 << 20, 1, ProducerThrottle.NONE), Runnable::run, null);
+                    id,
+                    files,
+                    new PartitionLeader.Limits(1 << 20, 1, ProducerThrottle.NONE, ProposalRounds.NONE),
+                    Runnable::run,
+                    null);
             machine.opened(new HeldRaftGroup());
             long restored = machine.restored().map(EntryPosition::index).orElse(-1L);
             assertThat(restored).isBetween(durable, appliedIndex);

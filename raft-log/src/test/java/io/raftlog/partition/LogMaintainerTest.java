@@ -61,7 +61,11 @@ class LogMaintainerTest {
         OpenFiles files = OpenFiles.open(directory, new LogSettings(1 << 20, 4096), new LocalDisk());
         log = files.log();
         machine = new PartitionStateMachine(
-                id, files, new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE), Runnable::run, null);
+                id,
+                files,
+                new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE, ProposalRounds.NONE),
+                Runnable::run,
+                null);
         machine.opened(group);
         machine.leaderReady(TERM);
         maintainer = new LogMaintainer(id, machine, this::advance, () -> replicatedFrom);

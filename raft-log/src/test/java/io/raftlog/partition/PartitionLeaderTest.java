@@ -1,6 +1,5 @@
 package io.raftlog.partition;
 
-import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.format.Format;
@@ -13,7 +12,7 @@ import io.raftlog.record.RecordBatch;
 import io.raftlog.record.Sequences;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -21,10 +20,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class PartitionLeaderTest {
     private static final long TERM = 3;
-    private static final Duration DEADLINE = Duration.ofSeconds(30);
 
     private final HeldRaftGroup group = new HeldRaftGroup();
     private final AtomicInteger failures = new AtomicInteger();
@@ -34,10 +34,10 @@ class PartitionLeaderTest {
             TERM,
             applied,
             group,
-            new PartitionLeader.Limits(1_100, 1, (owner, isNew) -> this.throttle.tryAcquire(owner, isNew)),
+            new PartitionLeader.Limits(
+                    1_100, 1, (owner, isNew) -> this.throttle.tryAcquire(owner, isNew), ProposalRounds.NONE),
             Runnable::run,
-            failures::incrementAndGet,
-            new ProposalPacer(() -> 0));
+            failures::incrementAndGet);
 
     @Test
     void batchesThatWaitForAnEntryBecomeOneEntry() {
@@ -80,10 +80,9 @@ class PartitionLeaderTest {
                 TERM,
                 applied,
                 group,
-                new PartitionLeader.Limits(Integer.MAX_VALUE, 1, ProducerThrottle.NONE),
+                new PartitionLeader.Limits(Integer.MAX_VALUE, 1, ProducerThrottle.NONE, ProposalRounds.NONE),
                 Runnable::run,
-                failures::incrementAndGet,
-                new ProposalPacer(() -> 0));
+                failures::incrementAndGet);
         int tiny = 2 * PartitionLogCommandCodec.MAX_BATCHES;
         for (int i = 0; i <= tiny; i++) {
             unlimited.append(List.of(Batches.of("")), "");
@@ -102,35 +101,30 @@ class PartitionLeaderTest {
                         .isLessThanOrEqualTo(PartitionLogCommandCodec.MAX_COMMAND_BYTES));
     }
 
-    @Test
-    void aLeaderThatPausesProposesAllWaitingBatchesAsOneEntry() {
+    @ParameterizedTest
+    @CsvSource({"2, 1, true", "1, 1, false", "2, 300000, false"})
+    void onASaturatedNodeABacklogWaitsForTheNextRoundUnlessItsProducerWaitsOrItIsLarge(
+            int records, int waitingBytes, boolean waits) {
         var clock = new AtomicLong();
+        List<Runnable> scheduled = new ArrayList<>();
+        var rounds = new ProposalRounds(() -> true, clock::incrementAndGet, (round, nanos) -> scheduled.add(round));
         var busy = new PartitionLeader(
                 TERM,
                 applied,
                 group,
-                new PartitionLeader.Limits(Integer.MAX_VALUE, 1, ProducerThrottle.NONE),
+                new PartitionLeader.Limits(Integer.MAX_VALUE, 1, ProducerThrottle.NONE, rounds),
                 Runnable::run,
-                failures::incrementAndGet,
-                new ProposalPacer(clock::get));
-        String large = "x".repeat(ProposalPacer.MIN_PACED_BYTES);
-        for (int i = 0; i < 100; i++) {
-            clock.addAndGet(ProposalPacer.MAX_DELAY_NANOS);
-            busy.append(List.of(Batches.of(large)), "");
-            clock.addAndGet(i < 50 ? 1_000_000 : 10_000_000);
-            group.commitNext();
-        }
-
-        var first = busy.append(List.of(Batches.of("a")), "").get(0);
-        var second = busy.append(List.of(Batches.of("b")), "").get(0);
-        assertThat(group.held).isEmpty();
-        clock.addAndGet(ProposalPacer.MAX_DELAY_NANOS);
-        await().until(() -> !group.held.isEmpty());
+                failures::incrementAndGet);
+        busy.append(List.of(records == 1 ? Batches.of("a") : Batches.of("a", "b")), "");
+        var waiting =
+                busy.append(List.of(Batches.of("x".repeat(waitingBytes))), "").get(0);
         group.commitNext();
 
-        // Wait for the result, because the timer's thread may still be attaching its callback to the proposal.
-        assertThat(first).succeedsWithin(DEADLINE).isEqualTo(appended(100));
-        assertThat(second).succeedsWithin(DEADLINE).isEqualTo(appended(101));
+        assertThat(group.held).hasSize(waits ? 0 : 1);
+
+        scheduled.forEach(Runnable::run);
+        group.commitNext();
+        assertThat(waiting).isCompletedWithValue(appended(records));
     }
 
     @Test

@@ -49,7 +49,7 @@ class PartitionStateMachineTest {
         var opened = new PartitionStateMachine(
                 id,
                 OpenFiles.open(directory, new LogSettings(1 << 20, 4096), new LocalDisk()),
-                new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE),
+                new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE, ProposalRounds.NONE),
                 Runnable::run,
                 null);
         opened.opened(group);
