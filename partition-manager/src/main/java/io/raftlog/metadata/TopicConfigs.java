@@ -314,7 +314,7 @@ public final class TopicConfigs {
                 .configKeys()
                 .forEach((name, key) -> effective.put(name, ConfigDef.convertToString(key.defaultValue, key.type)));
         effective.remove(LEADER_RACKS);
-        Stream.of(ReplicationQuota.values()).map(ReplicationQuota::replicasKey).forEach(effective::remove);
+        Stream.of(ReplicationQuota.values()).forEach(quota -> effective.remove(quota.replicasKey()));
         effective.putAll(nodeDefaults);
         // Kafka allows spaces around a value. They are trimmed here, because clients parse the effective values.
         set.forEach((key, value) -> effective.put(key, value.trim()));

@@ -109,7 +109,7 @@ final class TransactionIndex {
 
     private static int crcOf(ByteBuffer page) {
         var crc = new CRC32C();
-        crc.update(page.array(), 0, PAGE_BYTES);
+        crc.update(page.duplicate().clear());
         return (int) crc.getValue();
     }
 
