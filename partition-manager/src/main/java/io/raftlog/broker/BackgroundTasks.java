@@ -144,6 +144,7 @@ final class BackgroundTasks implements AutoCloseable {
                 groups,
                 transfer,
                 consensus.liveness()::mayLead,
+                consensus.liveness()::suspects,
                 System::nanoTime);
         add(
                 node.tasks().create("leader-balancer", () -> {

@@ -81,6 +81,8 @@ class KcatOnFollowerTest {
                             List.of(new Direction(1, 2), new Direction(2, 1), new Direction(3, 2), new Direction(2, 3)),
                             LinkCondition.HELD));
             network.healAll();
+            assertReadsAfter("silent", clients, kcat -> cluster.pause(2));
+            cluster.resume(2);
             assertReadsAfter("killed", clients, kcat -> cluster.kill(2));
         } finally {
             cluster.destroy();
@@ -94,9 +96,9 @@ class KcatOnFollowerTest {
                     .get();
         }
         Path printed = folder.resolve(topic);
-        Process kcat = new ProcessBuilder(
-                        ("kcat -C -u -d topic -X client.rack=rack-2 -t " + topic + " -b " + clients.servers())
-                                .split(" "))
+        Process kcat = new ProcessBuilder(("kcat -C -u -d topic -X socket.timeout.ms=20000 -X client.rack=rack-2 -t "
+                                + topic + " -b " + clients.servers())
+                        .split(" "))
                 .redirectErrorStream(true)
                 .redirectOutput(printed.toFile())
                 .start();

@@ -50,12 +50,16 @@ public final class LeaderBalancer {
 
     private static final int RETURN_BACKOFF_PASSES = 60;
 
+    /** How long librdkafka stays with a follower unless it sees another leader. */
+    private static final Duration FOLLOWER_STICKINESS = Duration.ofMinutes(5);
+
     private final int nodeId;
     private final Supplier<MetadataImage> images;
     private final Supplier<Map<PartitionId, Integer>> led;
     private final RaftGroups groups;
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
+    private final IntPredicate suspected;
 
     private final LongSupplier nanoTime;
 
@@ -66,6 +70,12 @@ public final class LeaderBalancer {
     private final Map<UUID, Integer> eligiblePasses = new HashMap<>();
     /** For each partition, the number of balancer passes since its leadership was transferred. */
     private final Map<UUID, Integer> passesSinceTransfer = new HashMap<>();
+
+    /**
+     * When this node got a partition from its healthy preferred leader while a follower in a rack was suspected. That handover
+     * frees the follower's consumers, but only if it lasts until they have timed out and asked for metadata.
+     */
+    private final Map<PartitionId, Long> handedOverNanos = new HashMap<>();
 
     /** The partitions that this node leads although it is not their preferred leader. */
     private List<PartitionId> misplaced = List.of();
@@ -88,6 +98,7 @@ public final class LeaderBalancer {
             RaftGroups groups,
             Duration contactTimeout,
             IntPredicate mayLead,
+            IntPredicate suspected,
             LongSupplier nanoTime) {
         this.nodeId = nodeId;
         this.images = images;
@@ -95,6 +106,7 @@ public final class LeaderBalancer {
         this.groups = groups;
         this.contactTimeout = contactTimeout;
         this.mayLead = mayLead;
+        this.suspected = suspected;
         this.nanoTime = nanoTime;
     }
 
@@ -105,6 +117,10 @@ public final class LeaderBalancer {
     public void run() throws InterruptedException {
         MetadataImage image = images.get();
         findMisplaced(image);
+        handedOverNanos
+                .entrySet()
+                .removeIf(held -> !hasSuspectInRack(held.getKey(), image)
+                        || nanoTime.getAsLong() - held.getValue() >= FOLLOWER_STICKINESS.toNanos());
         passesSinceTransfer.replaceAll((group, passes) -> passes + 1);
         passesSinceTransfer.values().removeIf(passes -> passes > RETURN_WINDOW_PASSES);
         List<Transfer> batch = new ArrayList<>();
@@ -112,7 +128,7 @@ public final class LeaderBalancer {
         for (PartitionId id : misplaced) {
             int preferred =
                     preference(id, image).bestLeader(id.partition(), node -> node == nodeId || mayLead.test(node));
-            if (isMoving(id, preferred) || !mayTakeOver(id, preferred)) {
+            if (handedOverNanos.containsKey(id) || isMoving(id, preferred) || !mayTakeOver(id, preferred)) {
                 eligiblePasses.remove(id.asUuid());
             } else if (passesSinceTransfer.remove(id.asUuid()) != null) {
                 eligiblePasses.put(id.asUuid(), -RETURN_BACKOFF_PASSES);
@@ -139,13 +155,22 @@ public final class LeaderBalancer {
             return;
         }
         seenVersion = image.version();
-        seenEpochs = epochs;
         misplaced = epochs.keySet().stream()
                 .filter(id -> image.contains(id) && preference(id, image).preferredLeader(id.partition()) != nodeId)
                 .sorted()
                 .toList();
+        misplaced.stream()
+                .filter(id -> !seenEpochs.containsKey(id) && hasSuspectInRack(id, image))
+                .filter(id -> mayLead.test(preference(id, image).preferredLeader(id.partition())))
+                .forEach(id -> handedOverNanos.put(id, nanoTime.getAsLong()));
+        seenEpochs = epochs;
         Set<UUID> groupIds = misplaced.stream().map(PartitionId::asUuid).collect(Collectors.toSet());
         eligiblePasses.keySet().retainAll(groupIds);
+    }
+
+    private boolean hasSuspectInRack(PartitionId id, MetadataImage image) {
+        return image.replicas(id).stream()
+                .anyMatch(node -> suspected.test(node) && !image.rackOf(node).isEmpty());
     }
 
     private static LeaderPreference preference(PartitionId id, MetadataImage image) {

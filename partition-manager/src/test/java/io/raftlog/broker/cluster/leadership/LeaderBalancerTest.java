@@ -29,6 +29,7 @@ class LeaderBalancerTest {
             groups,
             Duration.ofSeconds(2),
             node -> !ineligible.contains(node),
+            node -> false,
             () -> groups.transfers.size() * this.transferTime.toNanos());
     private final RegisteredTopic orders = metadata.create("orders", 3, 3);
     /** The second partition, whose preferred leader is node 2. */
