@@ -30,7 +30,8 @@ final class KafkaErrors {
                 || resource instanceof Permission.Resource.TopicId
                 || resource instanceof Permission.Resource.Records) {
             return Errors.TOPIC_AUTHORIZATION_FAILED;
-        } else if (resource instanceof Permission.Resource.Group) {
+        } else if (resource instanceof Permission.Resource.Group
+                || resource instanceof Permission.Resource.OffsetReset) {
             return Errors.GROUP_AUTHORIZATION_FAILED;
         } else if (resource instanceof Permission.Resource.TransactionalId) {
             return Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;

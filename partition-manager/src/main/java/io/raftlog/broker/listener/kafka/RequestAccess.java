@@ -81,7 +81,7 @@ final class RequestAccess {
         }
         if (denied.isThrottled()) {
             return new ApiError(
-                    permission.resource() instanceof Resource.Group
+                    KafkaErrors.ofDenied(permission) == Errors.GROUP_AUTHORIZATION_FAILED
                             ? Errors.COORDINATOR_LOAD_IN_PROGRESS
                             : Errors.THROTTLING_QUOTA_EXCEEDED,
                     KafkaErrors.message(denied.first()));
