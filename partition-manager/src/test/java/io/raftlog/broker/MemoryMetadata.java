@@ -16,12 +16,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.IntFunction;
 
 /** A metadata state without a Raft group. */
 public final class MemoryMetadata {
     private final MetadataState state = new MetadataState();
 
     public MemoryMetadata(int nodes) {
+        this(nodes, nodeId -> "");
+    }
+
+    public MemoryMetadata(int nodes, IntFunction<String> racks) {
         for (int nodeId = 1; nodeId <= nodes; nodeId++) {
             apply(Commands.registerNode(
                     new RegisteredNode(
@@ -31,18 +36,22 @@ public final class MemoryMetadata {
                             new NodeAddress("127.0.0.1", 9500 + nodeId),
                             0,
                             "",
-                            ""),
+                            racks.apply(nodeId)),
                     Format.NEWEST_LEVEL));
         }
     }
 
     public RegisteredTopic create(String name, int partitions, int replicationFactor) {
+        return create(name, partitions, replicationFactor, Map.of());
+    }
+
+    public RegisteredTopic create(String name, int partitions, int replicationFactor, Map<String, String> configs) {
         apply(Commands.createTopic(
                 PartitionId.toTopicId(UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8))),
                 name,
                 partitions,
                 replicationFactor,
-                Map.of(),
+                configs,
                 0,
                 List.of()));
         return image().topic(name).orElseThrow();

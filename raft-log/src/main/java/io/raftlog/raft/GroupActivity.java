@@ -49,6 +49,9 @@ public final class GroupActivity {
     /** The inverse of {@link #leaders}. Guarded by {@code this}. */
     private final Map<Integer, Set<UUID>> groupsByLeader = new HashMap<>();
 
+    /** The last election that each local replica has won. */
+    private final Map<UUID, WonElection> won = new ConcurrentHashMap<>();
+
     /** The groups whose last known leader has asked the local replica to take over. Guarded by {@code this}. */
     private final Set<UUID> transfers = new HashSet<>();
 
@@ -133,7 +136,14 @@ public final class GroupActivity {
         synchronized (this) {
             election = new WonElection(group, term, leaders.getOrDefault(group, 0), transfers.contains(group));
         }
+        won.put(group, election);
         electionListener.accept(election);
+    }
+
+    /** The node that led the group before the local replica last won an election; 0 if unknown. */
+    public int formerLeader(UUID group) {
+        WonElection election = won.get(group);
+        return election == null ? 0 : election.formerLeaderId();
     }
 
     /** Records that the local replica has learned of a leader, which may be this node. */
@@ -158,6 +168,7 @@ public final class GroupActivity {
 
     public void closed(UUID group) {
         diverged.remove(group);
+        won.remove(group);
         forgetLeader(group);
         leadershipChanged(group);
     }

@@ -112,4 +112,9 @@ public record HostGroups(
     public boolean isDamagedOn(UUID groupId, int nodeId) {
         return damaged.test(groupId, nodeId);
     }
+
+    @Override
+    public int formerLeader(UUID groupId) {
+        return host.activity().formerLeader(groupId);
+    }
 }

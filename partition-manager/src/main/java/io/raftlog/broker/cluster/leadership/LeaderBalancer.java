@@ -72,7 +72,7 @@ public final class LeaderBalancer {
     private final Map<UUID, Integer> passesSinceTransfer = new HashMap<>();
 
     /**
-     * When this node got a partition from its healthy preferred leader while a follower in a rack was suspected. That handover
+     * When this node got a partition from a healthy leader while a follower in a rack was suspected. That handover
      * frees the follower's consumers, but only if it lasts until they have timed out and asked for metadata.
      */
     private final Map<PartitionId, Long> handedOverNanos = new HashMap<>();
@@ -161,11 +161,15 @@ public final class LeaderBalancer {
                 .toList();
         misplaced.stream()
                 .filter(id -> !seenEpochs.containsKey(id) && hasSuspectInRack(id, image))
-                .filter(id -> mayLead.test(preference(id, image).preferredLeader(id.partition())))
+                .filter(id -> isHealthy(groups.formerLeader(id.asUuid())))
                 .forEach(id -> handedOverNanos.put(id, nanoTime.getAsLong()));
         seenEpochs = epochs;
         Set<UUID> groupIds = misplaced.stream().map(PartitionId::asUuid).collect(Collectors.toSet());
         eligiblePasses.keySet().retainAll(groupIds);
+    }
+
+    private boolean isHealthy(int node) {
+        return node != 0 && node != nodeId && mayLead.test(node);
     }
 
     private boolean hasSuspectInRack(PartitionId id, MetadataImage image) {

@@ -50,6 +50,9 @@ public interface RaftGroups {
     /** Whether another node has reported that its replica is damaged. Such a replica votes, but should not lead. */
     boolean isDamagedOn(UUID groupId, int nodeId);
 
+    /** The node that led the group before this node last became its leader; 0 if unknown. */
+    int formerLeader(UUID groupId);
+
     CompletableFuture<Void> setMembers(UUID groupId, List<RaftMember> voters);
 
     CompletableFuture<Void> resign(UUID groupId);

@@ -16,9 +16,11 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LeaderBalancerTest {
-    private final MemoryMetadata metadata = new MemoryMetadata(3);
+    private final MemoryMetadata metadata = new MemoryMetadata(3, node -> "rack-" + node);
     private final MemoryGroups groups = new MemoryGroups();
     private final Set<Integer> ineligible = new HashSet<>();
     private Duration transferTime = Duration.ZERO;
@@ -29,7 +31,7 @@ class LeaderBalancerTest {
             groups,
             Duration.ofSeconds(2),
             node -> !ineligible.contains(node),
-            node -> false,
+            ineligible::contains,
             () -> groups.transfers.size() * this.transferTime.toNanos());
     private final RegisteredTopic orders = metadata.create("orders", 3, 3);
     /** The second partition, whose preferred leader is node 2. */
@@ -138,6 +140,22 @@ class LeaderBalancerTest {
         passes(3);
 
         assertThat(groups.transfers).hasSize(4);
+    }
+
+    /** Node 3 is the preferred leader and has failed. Node 2 is the next best. */
+    @ParameterizedTest
+    @CsvSource({"2,0", "3,1"})
+    void whileAFollowerIsSuspectedOnlyAHandoverIsKept(int formerLeader, int transfers) throws Exception {
+        UUID group = metadata.create("near", 1, 3, Map.of("leader.racks", "rack-3,rack-2"))
+                .partitionId(0)
+                .asUuid();
+        ineligible.add(3);
+        groups.formerLeaders.put(group, formerLeader);
+        groups.lead(group, 7, follower(2, 0, 10));
+
+        passes(5);
+
+        assertThat(groups.transfers).hasSize(transfers);
     }
 
     /** Leads all partitions of a new topic, and returns those whose preferred leader is another node. */

@@ -45,6 +45,7 @@ public final class MemoryGroups implements RaftGroups {
 
     final List<Transfer> transfers = new ArrayList<>();
     final Set<Integer> damagedNodes = new HashSet<>();
+    final Map<UUID, Integer> formerLeaders = new HashMap<>();
     boolean transfersSucceed = true;
 
     /** The groups whose transfers fail even if {@link #transfersSucceed}. */
@@ -158,5 +159,10 @@ public final class MemoryGroups implements RaftGroups {
     @Override
     public boolean isDamagedOn(UUID groupId, int nodeId) {
         return damagedNodes.contains(nodeId);
+    }
+
+    @Override
+    public int formerLeader(UUID groupId) {
+        return formerLeaders.getOrDefault(groupId, 0);
     }
 }
