@@ -63,7 +63,7 @@ class AuditedChangesTest {
                 reset.topics()
                         .add(new OffsetCommitRequestTopic()
                                 .setName("own")
-                                .setPartitions(List.of(new OffsetCommitRequestPartition())));
+                                .setPartitions(List.of(new OffsetCommitRequestPartition().setCommittedLeaderEpoch(1))));
                 client.call(ApiKeys.OFFSET_COMMIT, (short) 8, reset);
                 TestCluster.eventually()
                         .until(() -> Files.readAllLines(log).stream()

@@ -212,14 +212,11 @@ final class KafkaPermissions {
     }
 
     /**
-     * Kafka's tools reset offsets with a commit that has neither a member nor leader epochs. Some consumers that assign
-     * their own partitions send the same.
+     * Kafka's admin client resets offsets with a commit that has no member. A consumer that assigns its own partitions
+     * sends the same request, so its commits are audited too.
      */
     private static boolean isReset(OffsetCommitRequestData request) {
-        return request.memberId().isEmpty()
-                && request.topics().stream()
-                        .flatMap(topic -> topic.partitions().stream())
-                        .anyMatch(partition -> partition.committedLeaderEpoch() < 0);
+        return request.memberId().isEmpty();
     }
 
     private static List<Permission> subscribes(String groupId, Stream<String> topics) {
