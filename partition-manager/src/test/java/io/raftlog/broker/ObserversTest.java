@@ -4,7 +4,6 @@ import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.protocol.v1.ChangeNodeRequest.Change;
 import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.protocol.v1.PartitionId;
@@ -181,7 +180,7 @@ class ObserversTest {
                     String taken = ":" + nodes.raftPort(nodeId);
                     settings.replaceAll((key, value) -> value.replace(taken, ":" + nodes.port("twin", nodeId)));
                     settings.put("data.dir", folder.resolve("twin-" + nodeId).toString());
-                    try (Node twin = Node.start(NodeConfig.of(settings), (reason, cause) -> {})) {
+                    try (Node twin = TestCluster.launchOutsider(settings)) {
                         assertThatThrownBy(() -> twin.ready().get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                                 .hasMessageContaining("node id " + nodeId + " is in use");
                     }

@@ -182,6 +182,11 @@ public final class TestCluster implements AutoCloseable {
         return node;
     }
 
+    /** Starts a node that no cluster owns. The caller closes it, and it may halt. */
+    static Node launchOutsider(Map<String, String> settings) throws NodeStartException {
+        return Node.start(NodeConfig.of(settings), (reason, cause) -> {});
+    }
+
     /** Gives the clients of a {@link #secured} cluster the CAs that its file has now, and a new certificate. */
     void renewClients() {
         running.forEach((nodeId, before) -> {
