@@ -52,7 +52,6 @@ record Storage(
         DiskSpaceGuard space,
         OpenReplicas replicas,
         ReplicaStateLimits state) {
-    private static final int INDEX_INTERVAL_BYTES = 4 << 10;
     private static final Duration INDEX_BUDGET_INTERVAL = Duration.ofSeconds(1);
     private static final int MAX_SEED_DOWNLOADS = 2;
 
@@ -87,7 +86,8 @@ record Storage(
         OpenReplicas replicas = new OpenReplicas(
                 directory,
                 new PartitionReplica.Settings(
-                        new LogSettings(config.storage().segmentBytes(), INDEX_INTERVAL_BYTES, files, indexes),
+                        new LogSettings(
+                                config.storage().segmentBytes(), LogSettings.INDEX_INTERVAL_BYTES, files, indexes),
                         state.producers()::throttleOf,
                         proposalRounds(node)),
                 node.threads().commits(),

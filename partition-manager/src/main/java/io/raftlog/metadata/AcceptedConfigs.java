@@ -6,12 +6,15 @@ import static org.apache.kafka.common.config.ConfigDef.Type.INT;
 import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
 import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
 
+import io.raftlog.log.LogSettings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigDef.Importance;
@@ -21,12 +24,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Kafka topic settings that its tools set, most of which have no effect. MirrorMaker copies them from Kafka topics,
- * so they are validated against Kafka's ranges. A value is refused only if it requests a guarantee that raftlog does
- * not provide.
+ * so they are validated against Kafka's ranges. A value is refused if it asks for something that raftlog does not do.
  */
 final class AcceptedConfigs {
     private static final String FLUSHED = "every record is on disk before it is acknowledged";
-    private static final String FILES = "it applies only to Kafka's storage engine";
+    private static final long FILE_DELETE_DELAY_MS = 60_000;
+    private static final String DELETED = "the file of a deleted segment is removed as soon as nothing reads it";
     private static final String NO_TIERS = "there is no remote storage";
     private static final Pattern REPLICA = Pattern.compile("([0-9]+:[0-9]+)?");
     private static final ConfigDef.Validator REPLICAS =
@@ -34,24 +37,35 @@ final class AcceptedConfigs {
 
     private static final ConfigDef IGNORED = new ConfigDef();
 
+    /** The settings of which only the default is accepted, each with the reason. */
+    private static final Map<String, String> FIXED = new TreeMap<>();
+
     static {
         ignore(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, LONG, Long.MAX_VALUE, atLeast(1), FLUSHED);
         ignore(TopicConfig.FLUSH_MS_CONFIG, LONG, Long.MAX_VALUE, atLeast(0), FLUSHED);
-        ignore(TopicConfig.INDEX_INTERVAL_BYTES_CONFIG, INT, 4096, atLeast(0), FILES);
-        ignore(TopicConfig.SEGMENT_INDEX_BYTES_CONFIG, INT, 10 << 20, atLeast(4), FILES);
-        ignore(TopicConfig.SEGMENT_JITTER_MS_CONFIG, LONG, 0L, atLeast(0), FILES);
-        ignore(TopicConfig.PREALLOCATE_CONFIG, BOOLEAN, false, null, FILES);
-        ignore(TopicConfig.FILE_DELETE_DELAY_MS_CONFIG, LONG, 60_000L, atLeast(0), FILES);
         ignore(TopicConfig.LOCAL_LOG_RETENTION_MS_CONFIG, LONG, -2L, atLeast(-2), NO_TIERS);
         ignore(TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG, LONG, -2L, atLeast(-2), NO_TIERS);
         ignore(TopicConfig.REMOTE_LOG_COPY_DISABLE_CONFIG, BOOLEAN, false, null, NO_TIERS);
         ignore(TopicConfig.REMOTE_LOG_DELETE_ON_DISABLE_CONFIG, BOOLEAN, false, null, NO_TIERS);
-        ignore(
+        fixed(
                 TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG,
                 BOOLEAN,
                 false,
                 null,
-                "a replica that lacks acknowledged records never leads, so true is refused");
+                "a replica that lacks acknowledged records never leads");
+        fixed(TopicConfig.PREALLOCATE_CONFIG, BOOLEAN, false, null, "a segment's file grows as it is written");
+        fixed(
+                TopicConfig.INDEX_INTERVAL_BYTES_CONFIG,
+                INT,
+                LogSettings.INDEX_INTERVAL_BYTES,
+                atLeast(0),
+                "the interval is the same for all topics");
+        ignore(
+                TopicConfig.FILE_DELETE_DELAY_MS_CONFIG,
+                LONG,
+                FILE_DELETE_DELAY_MS,
+                atLeast(0),
+                DELETED + ", so a longer delay than the default is refused");
     }
 
     /** The keys of the ignored settings. They are stored and listed, but are not among a topic's effective settings. */
@@ -62,6 +76,36 @@ final class AcceptedConfigs {
     private static void ignore(
             String key, ConfigDef.Type type, Object defaultValue, ConfigDef.@Nullable Validator range, String reason) {
         IGNORED.define(key, type, defaultValue, range, Importance.LOW, "Has no effect: " + reason + ".");
+    }
+
+    private static void fixed(
+            String key, ConfigDef.Type type, Object defaultValue, ConfigDef.@Nullable Validator range, String reason) {
+        ignore(key, type, defaultValue, range, reason + ", so any other value is refused");
+        FIXED.put(key, reason);
+    }
+
+    /** Refuses a value that asks for what raftlog does not do, because Kafka's responses cannot carry a warning. */
+    static Optional<Refusal> checkHonoured(Map<String, String> set) {
+        Map<String, Object> values = IGNORED.parse(set);
+        Map<String, Object> defaults = IGNORED.defaultValues();
+        for (Map.Entry<String, String> fixed : FIXED.entrySet()) {
+            if (!Objects.equals(values.get(fixed.getKey()), defaults.get(fixed.getKey()))) {
+                return Optional.of(notHonoured(fixed.getKey(), fixed.getValue()));
+            }
+        }
+        String delay = TopicConfig.FILE_DELETE_DELAY_MS_CONFIG;
+        return values.get(delay) instanceof Long ms && ms > FILE_DELETE_DELAY_MS
+                ? Optional.of(notHonoured(delay, DELETED))
+                : Optional.empty();
+    }
+
+    private static Refusal notHonoured(String key, String reason) {
+        return new Refusal(
+                ErrorCode.INVALID_CONFIG,
+                key + " cannot be honoured: " + reason,
+                key.equals(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG)
+                        ? "leave it out; after the loss of a majority:  raftlog cluster recover"
+                        : "leave it out; for MirrorMaker, add it to config.properties.exclude");
     }
 
     static ConfigDef definitions() {

@@ -99,6 +99,22 @@ public final class TopicConfigs {
                     ConfigDef.Importance.MEDIUM,
                     "A segment is closed when its first record reaches this age, even if it is not full.")
             .define(
+                    TopicConfig.SEGMENT_JITTER_MS_CONFIG,
+                    ConfigDef.Type.LONG,
+                    0L,
+                    atLeast(0),
+                    ConfigDef.Importance.LOW,
+                    "Each partition subtracts a random time below this from segment.ms, so that segments are not all"
+                            + " closed at once.")
+            .define(
+                    TopicConfig.SEGMENT_INDEX_BYTES_CONFIG,
+                    ConfigDef.Type.INT,
+                    10 * MIB,
+                    atLeast(4),
+                    ConfigDef.Importance.LOW,
+                    "A segment is closed before one of its indexes can grow beyond this size. They take up to 12 bytes"
+                            + " for 4 KiB of records.")
+            .define(
                     TopicConfig.DELETE_RETENTION_MS_CONFIG,
                     ConfigDef.Type.LONG,
                     DAY_MS,
@@ -196,13 +212,7 @@ public final class TopicConfigs {
                             + " cannot be honoured: a batch has at most " + (RecordBatch.MAX_BYTES >> 20) + " MiB",
                     "set it to " + RecordBatch.MAX_BYTES + " or less"));
         }
-        String unclean = TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG;
-        return Boolean.parseBoolean(set.getOrDefault(unclean, "").trim())
-                ? Optional.of(new Refusal(
-                        ErrorCode.INVALID_CONFIG,
-                        unclean + " cannot be honoured: a replica that lacks acknowledged records never leads",
-                        "leave it out; after the loss of a majority:  raftlog cluster recover"))
-                : Optional.empty();
+        return AcceptedConfigs.checkHonoured(set);
     }
 
     private static Optional<Refusal> checkSize(String key, String value) {

@@ -472,7 +472,17 @@ class KafkaClientsTest {
             get(admin.createTopics(List.of(new NewTopic("honoured", 1, (short) 3)))
                     .all());
 
-            Map.of("max.message.bytes", "50000000", "unclean.leader.election.enable", " TRUE")
+            Map.of(
+                            "max.message.bytes",
+                            "50000000",
+                            "unclean.leader.election.enable",
+                            " TRUE",
+                            "preallocate",
+                            "true",
+                            "index.interval.bytes",
+                            "1",
+                            "file.delete.delay.ms",
+                            "60001")
                     .forEach((key, value) -> {
                         var created = admin.createTopics(
                                 List.of(new NewTopic("refused", 1, (short) 3).configs(Map.of(key, value))));

@@ -107,15 +107,18 @@ class TopicConfigsTest {
                 "flush.messages",
                 "1",
                 "preallocate",
-                "true",
-                "segment.jitter.ms",
+                "false",
+                "index.interval.bytes",
+                " 4096",
+                "file.delete.delay.ms",
                 "10");
 
         assertThat(TopicConfigs.check(ofKafkasTools, 3)).isEmpty();
+        assertThat(TopicConfigs.checkHonoured(ofKafkasTools)).isEmpty();
         assertThat(TopicConfigs.effective(ofKafkasTools, 3, Map.of()))
                 .isEqualTo(TopicConfigs.effective(Map.of(), 3, Map.of()))
                 .containsEntry("min.insync.replicas", "2")
-                .doesNotContainKeys("flush.messages", "preallocate", "segment.jitter.ms");
+                .doesNotContainKeys("flush.messages", "preallocate");
     }
 
     @Test

@@ -13,6 +13,13 @@ import io.raftlog.log.disk.FileCache;
  * @param indexes limits the heap that the indexes use; shared by all logs of a node
  */
 public record LogSettings(int segmentBytes, int indexIntervalBytes, FileCache files, IndexBudget indexes) {
+    /** The index interval of every topic, which is Kafka's default. */
+    public static final int INDEX_INTERVAL_BYTES = 4 << 10;
+
+    /** The size of the largest segment whose sparse indexes each fit into {@code indexBytes}. */
+    public static long maxSegmentBytes(int indexBytes) {
+        return (long) Math.max(1, indexBytes / TimeIndex.ENTRY_BYTES) * INDEX_INTERVAL_BYTES;
+    }
     /** Creates settings for a log that keeps all its files open, and all index entries. */
     public LogSettings(int segmentBytes, int indexIntervalBytes) {
         this(segmentBytes, indexIntervalBytes, new FileCache(Integer.MAX_VALUE), IndexBudget.unlimited());

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 final class TimeIndex {
     static final long NO_TIMESTAMP = -1;
 
-    private static final int ENTRY_BYTES = 12;
+    static final int ENTRY_BYTES = 12;
 
     /** @param offset last offset of the batch with the timestamp */
     record Entry(long timestamp, long offset) {}

@@ -3,11 +3,15 @@ package io.raftlog.broker.storage;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.log.CompactionPolicy;
 import io.raftlog.log.LogPolicy;
+import io.raftlog.log.LogSettings;
 import io.raftlog.log.RetentionPolicy;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicConfigs;
+import io.raftlog.model.PartitionId;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.Function;
 import org.apache.kafka.common.config.TopicConfig;
 
 /** Converts topic settings into the policies of partition logs. */
@@ -24,11 +28,17 @@ public final class LogPolicies {
                 String.valueOf(config.storage().segmentBytes()));
     }
 
-    static LogPolicy of(RegisteredTopic topic, Map<String, String> nodeDefaults) {
+    /** Returns the policy of each partition of a topic. They differ only in their jitter. */
+    static Function<PartitionId, LogPolicy> of(RegisteredTopic topic, Map<String, String> nodeDefaults) {
         Map<String, Object> values = TopicConfigs.values(topic.effectiveConfigs(nodeDefaults));
-        return new LogPolicy(
+        int segmentBytes = (int) Math.min(
                 Math.min((Integer) value(values, TopicConfig.SEGMENT_BYTES_CONFIG), MAX_SEGMENT_BYTES),
-                (Long) value(values, TopicConfig.SEGMENT_MS_CONFIG),
+                LogSettings.maxSegmentBytes((Integer) value(values, TopicConfig.SEGMENT_INDEX_BYTES_CONFIG)));
+        long segmentMs = (Long) value(values, TopicConfig.SEGMENT_MS_CONFIG);
+        long jitterMs = Math.min((Long) value(values, TopicConfig.SEGMENT_JITTER_MS_CONFIG), segmentMs);
+        return id -> new LogPolicy(
+                segmentBytes,
+                jitterMs == 0 ? segmentMs : segmentMs - new SplittableRandom(id.hashCode()).nextLong(jitterMs),
                 topic.hasRetention() ? Optional.of(retention(values)) : Optional.empty(),
                 topic.isCompacted() ? Optional.of(compaction(values)) : Optional.empty());
     }

@@ -54,11 +54,12 @@ final class LogRetention {
 
     /** Applies the topic settings in this image to the replicas of these partitions. */
     void applyConfigs(MetadataImage image, Collection<PartitionId> partitions) {
-        Map<UUID, LogPolicy> policies = new HashMap<>();
+        Map<UUID, Function<PartitionId, LogPolicy>> policies = new HashMap<>();
         for (PartitionId id : partitions) {
             image.topic(id.topicId())
                     .map(topic -> policies.computeIfAbsent(topic.id(), first -> LogPolicies.of(topic, nodeDefaults)))
-                    .ifPresent(policy -> maintainers.apply(id).ifPresent(maintainer -> maintainer.setPolicy(policy)));
+                    .ifPresent(policy ->
+                            maintainers.apply(id).ifPresent(maintainer -> maintainer.setPolicy(policy.apply(id))));
         }
     }
 

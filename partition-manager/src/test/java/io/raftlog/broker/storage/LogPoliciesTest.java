@@ -6,10 +6,12 @@ import io.raftlog.log.CompactionPolicy;
 import io.raftlog.log.LogPolicy;
 import io.raftlog.log.RetentionPolicy;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.PartitionId;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class LogPoliciesTest {
@@ -17,7 +19,7 @@ class LogPoliciesTest {
 
     @Test
     void theDefaultRetentionIsOneWeek() {
-        LogPolicy policy = LogPolicies.of(topic(Map.of()), Map.of("segment.bytes", "5000000"));
+        LogPolicy policy = policy(topic(Map.of()), Map.of("segment.bytes", "5000000"));
 
         assertThat(policy.retention()).hasValue(new RetentionPolicy(7 * DAY_MS, -1, 60 * 60 * 1000));
         assertThat(policy.compaction()).isEmpty();
@@ -26,7 +28,7 @@ class LogPoliciesTest {
 
     @Test
     void aCompactedTopicHasNoRetention() {
-        LogPolicy policy = LogPolicies.of(
+        LogPolicy policy = policy(
                 topic(Map.of(
                         "cleanup.policy", "compact",
                         "delete.retention.ms", "1",
@@ -44,12 +46,35 @@ class LogPoliciesTest {
 
     @Test
     void compactionAndRetentionCanBeCombined() {
-        LogPolicy policy = LogPolicies.of(
+        LogPolicy policy = policy(
                 topic(Map.of("cleanup.policy", "compact,delete", "retention.ms", "-1", "retention.bytes", "9")),
                 Map.of());
 
         assertThat(policy.retention()).hasValue(new RetentionPolicy(-1, 9, 60 * 60 * 1000));
         assertThat(policy.compaction()).isPresent();
+    }
+
+    @Test
+    void jitterShortensTheAgeOfEachPartitionsSegmentsDifferently() {
+        var policies = LogPolicies.of(topic(Map.of("segment.ms", "1000", "segment.jitter.ms", "5000")), Map.of());
+
+        assertThat(IntStream.range(0, 50)
+                        .mapToObj(partition -> policies.apply(new PartitionId(new UUID(1 << 20, 0), partition)))
+                        .map(LogPolicy::segmentMs)
+                        .distinct())
+                .hasSizeGreaterThan(40)
+                .allMatch(ms -> ms >= 1 && ms <= 1000);
+    }
+
+    @Test
+    void aSmallIndexLimitsTheSegment() {
+        assertThat(policy(topic(Map.of("segment.index.bytes", "1200")), Map.of())
+                        .segmentBytes())
+                .isEqualTo(100 * 4096);
+    }
+
+    private static LogPolicy policy(RegisteredTopic topic, Map<String, String> nodeDefaults) {
+        return LogPolicies.of(topic, nodeDefaults).apply(new PartitionId(new UUID(1 << 20, 0), 0));
     }
 
     private static RegisteredTopic topic(Map<String, String> configs) {

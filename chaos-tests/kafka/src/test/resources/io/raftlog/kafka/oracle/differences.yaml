@@ -229,10 +229,10 @@
   matches:
     - {api: CreateTopics|AlterConfigs|IncrementalAlterConfigs, request: '(?i)unclean.leader.election.enable[^}]*value=\W*true', field: '.*\.errorCode', raftlog: INVALID_CONFIG, diverges: true}
 
-- subject: "`flush.*`, `local.retention.*`, `segment.jitter.ms`, …"
+- subject: "`preallocate`, `index.interval.bytes`, `file.delete.delay.ms`"
   kafka: applies them
-  raftlog: accepts and reports them, but ignores them; [the configuration](configuration.md) has the full list
-  reason: every record is on disk when it is acknowledged, and the files are handled differently
+  raftlog: accepts their defaults and any shorter delay. Other values get `INVALID_CONFIG`; MirrorMaker leaves them out with `config.properties.exclude`
+  reason: the files are handled differently, and a response cannot carry a warning
 
 - subject: "`segment.bytes`"
   kafka: is 1 GiB by default, and at most 2 GiB

@@ -212,12 +212,14 @@ public final class Restore {
     private NewTopic newTopic(Topic topic, int replicas) {
         Map<String, String> configs = new HashMap<>(topic.configs());
         // A backup may have values that its cluster stored without effect. Restore the ones that were in effect.
-        configs.remove("unclean.leader.election.enable");
         configs.computeIfPresent(
                 "max.message.bytes",
                 (key, value) -> TopicConfigs.checkHonoured(Map.of(key, value)).isEmpty()
                         ? value
                         : String.valueOf(RecordBatch.MAX_BYTES));
+        configs.entrySet()
+                .removeIf(config ->
+                        TopicConfigs.checkHonoured(Map.ofEntries(config)).isPresent());
         configs.putAll(options.configs());
         return NewTopic.of(nameOf(topic))
                 .withPartitions(topic.partitions().size())
