@@ -183,11 +183,6 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     }
 
     @Override
-    public boolean isDataOnlyOnDisk(long index) {
-        return recent.get(index) == null;
-    }
-
-    @Override
     public CompletableFuture<ByteString> read(LogEntryProto entry, TransactionContext context) {
         ByteString inMemory = recent.get(entry.getIndex());
         if (inMemory != null) {
@@ -204,11 +199,6 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
         return fromDisk;
     }
 
-    /**
-     * Reads an entry's data from the state machine's files. If the data is corrupt, the future is left incomplete, so
-     * that the appender keeps sending heartbeats and retries later. Failing the future would make Ratis restart the
-     * appender in a tight loop.
-     */
     private void readFromFiles(LogEntryProto entry, CompletableFuture<ByteString> fromDisk) throws IOException {
         try {
             fromDisk.complete(fromFiles(entry));
@@ -218,6 +208,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
             if (group().holds(TermIndex.valueOf(entry))) {
                 machine.damaged(String.valueOf(e.getMessage()));
             }
+            fromDisk.completeExceptionally(e);
         }
     }
 

@@ -39,12 +39,12 @@ final class AppendBudget {
         return false;
     }
 
-    /** Adjusts a reservation from the estimated size of a request to its actual size. */
-    void correct(RaftPeerId peer, long estimate, long bytes) {
-        inFlight.computeIfAbsent(peer, id -> new AtomicLong()).addAndGet(bytes - estimate);
+    /** Reserves bytes regardless of the limit. They replace an estimate that the caller then releases. */
+    void acquire(RaftPeerId peer, long bytes) {
+        inFlight.computeIfAbsent(peer, id -> new AtomicLong()).addAndGet(bytes);
     }
 
     void release(RaftPeerId peer, long bytes) {
-        correct(peer, bytes, 0);
+        acquire(peer, -bytes);
     }
 }

@@ -17,9 +17,4 @@ public interface AppendValidator {
     default boolean isSavingVote() {
         return false;
     }
-
-    /** Whether sending this entry of the leader's log would have to read its data from the disk. */
-    default boolean isDataOnlyOnDisk(long index) {
-        return false;
-    }
 }

@@ -123,7 +123,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final ScheduledThreadPoolExecutor heartbeatExecutor =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raft-heartbeats"), new DiscardPolicy());
     private final Map<RaftPeerId, Executor> senders = new ConcurrentHashMap<>();
-    /** Has a thread for each peer that has appends, and for each appender that waits for a disk, a lock or a reply. */
+    /** Has a thread for each peer that has appends, and for each appender that waits for a lock or a reply. */
     private final ThreadPoolExecutor senderThreads = new ThreadPoolExecutor(
             0,
             Integer.MAX_VALUE,

@@ -1,7 +1,6 @@
 package io.raftlog.raft.transport;
 
 import io.raftlog.raft.NoSpaceException;
-import io.raftlog.raft.workaround.RequestEntries;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -20,7 +19,6 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppenderBase;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.Timestamp;
@@ -41,7 +39,6 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     /** The bytes reserved from the {@link AppendBudget} for an entry whose size is not known yet. */
     private static final long ESTIMATED_ENTRY_BYTES = 256 << 10;
 
-    private static final long NO_ENTRIES = -1;
     private static final long BUDGET_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     /**
@@ -88,16 +85,19 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private final AtomicLong wakeUps = new AtomicLong(1);
 
     private volatile boolean stopped;
-    /** Guarded by this, as is {@link #blockedThread}. */
+    /** Guarded by this. */
     private @Nullable ScheduledFuture<?> timer;
 
-    private @Nullable Thread blockedThread;
+    /** The next request's entries while they are read. Used only by steps. */
+    private @Nullable Read reading;
+
+    /** A batch that holds its bytes of the {@link AppendBudget}. It is obsolete once the window's run has ended. */
+    private record Read(long run, @Nullable TermIndex previous, AppendBatch batch) {}
 
     private volatile long pausedUntilNanos = System.nanoTime();
 
     PipelinedLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
         super(server, leader, follower);
-        RequestEntries.replaceIn(this);
         this.rounds = getServerRpc().rounds(server.getMemberId().getGroupId());
         this.sender = getServerRpc().senderTo(follower.getId());
         this.term = server.getInfo().getCurrentTerm();
@@ -151,20 +151,11 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             if (timer != null) {
                 timer.cancel(false);
             }
-            if (blockedThread != null) {
-                blockedThread.interrupt();
-            }
         }
         getServerRpc().heartbeats().remove(this);
         rounds.unregister(this);
         getServerRpc().activity().inSyncChanged();
         return super.stopAsync();
-    }
-
-    /** A part of a step. It returns the rest of the step if that may block on anything but the follower, and otherwise null. */
-    private interface Part {
-        @Nullable
-        Part run() throws IOException;
     }
 
     private void wake() {
@@ -176,14 +167,22 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private void step() {
         if (isRunning()) {
             run(this::sendWhatIsDue, wakeUps.get());
+        } else {
+            discardRead();
         }
+    }
+
+    private interface Part {
+        /** Returns the rest of the step if that may block on anything but the follower, and otherwise null. */
+        @Nullable
+        Part run() throws IOException;
     }
 
     private void run(Part part, long handledWakeUps) {
         try {
-            Part blocking = part.run();
-            if (blocking != null) {
-                getServerRpc().runBlockingStep(() -> run(() -> runInterruptibly(blocking), handledWakeUps));
+            Part rest = part.run();
+            if (rest != null) {
+                getServerRpc().runBlockingStep(() -> run(rest, handledWakeUps));
                 return;
             }
             long waitNanos = waitNanos();
@@ -193,25 +192,13 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                 sender.execute(this::step);
             }
         } catch (IOException | RuntimeException | Error e) {
+            discardRead();
             // After the end of the leadership, the next leader may have truncated the entries that were being read.
             if (isRunning() && getServer().getInfo().getCurrentTerm() == term) {
                 LOG.warn("{} failed, and is replaced", this, e);
                 getLeaderState().restart(this);
             }
         }
-    }
-
-    private @Nullable Part runInterruptibly(Part part) throws IOException {
-        setBlockedThread(Thread.currentThread());
-        try {
-            return part.run();
-        } finally {
-            setBlockedThread(null);
-        }
-    }
-
-    private synchronized void setBlockedThread(@Nullable Thread thread) {
-        blockedThread = thread;
     }
 
     /** Keeps an earlier timer, so that a busy appender does not set one for each entry. */
@@ -250,6 +237,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             };
         }
         updateInSync();
+        sendRead();
         if (!shouldSendAppendEntries() || isPaused()) {
             return null;
         }
@@ -263,32 +251,14 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         if (firstAvailable != null) {
             return () -> {
                 notifyInstallSnapshot(firstAvailable);
-                return appendIfDue(NO_ENTRIES);
+                sendHeartbeatIfDue();
+                return null;
             };
         }
-        // Nothing may throw between the reservation and the append, which releases it.
-        boolean needsDisk = needsDisk();
-        long bytes = !window.isFull() && catchUpPauseNanos() <= 0 ? acquireBudget() : NO_ENTRIES;
-        return bytes != NO_ENTRIES && needsDisk ? () -> appendIfDue(bytes) : appendIfDue(bytes);
-    }
-
-    private @Nullable Part appendIfDue(long bytes) throws IOException {
-        if (bytes != NO_ENTRIES || getHeartbeatWaitTimeMs() <= 0) {
-            append(bytes);
+        if (!sendHeartbeatIfDue() && reading == null && !window.isFull() && catchUpPauseNanos() <= 0) {
+            beginRequest();
         }
         return null;
-    }
-
-    /** The cache drops the oldest data first, so the first entry with data decides. */
-    private boolean needsDisk() throws IOException {
-        long next = getFollower().getNextIndex();
-        for (long index = next; index < next + RequestEntries.MAX_ENTRIES; index++) {
-            LogEntryProto entry = getRaftLog().get(index);
-            if (entry == null || LogProtoUtils.isStateMachineDataEmpty(entry)) {
-                return entry != null && ((AppendValidator) getServer().getStateMachine()).isDataOnlyOnDisk(index);
-            }
-        }
-        return false;
     }
 
     @Override
@@ -324,10 +294,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             return Math.min(catchUpPause, TimeUnit.MILLISECONDS.toNanos(getHeartbeatWaitTimeMs()));
         }
         boolean more = hasAppendEntries() || hasUnsentCommit();
-        if (more && !window.isFull()) {
+        if (more && !window.isFull() && reading == null) {
             // Poll while the shared append budget is exhausted, because other groups do not wake this appender when
-            // they
-            // release their part.
+            // they release their part.
             return overBudget ? BUDGET_POLL_NANOS : 0;
         }
         return coalesced && !shouldSendAppendEntries()
@@ -408,72 +377,94 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         return getServerRpc().appends();
     }
 
-    /**
-     * Reserves the estimated bytes of the next request from the {@link AppendBudget}, and returns them. Returns
-     * {@link #NO_ENTRIES} if the budget has no room.
-     */
-    private long acquireBudget() {
+    private boolean sendHeartbeatIfDue() throws IOException {
+        boolean due = getHeartbeatWaitTimeMs() <= 0;
+        if (due) {
+            long run = window.run();
+            send(run, window.isEmpty() ? getPrevious(getFollower().getNextIndex()) : null, List.of(), 0);
+        }
+        return due;
+    }
+
+    private void beginRequest() throws IOException {
+        long run = window.run();
         long next = getFollower().getNextIndex();
         long entries = getRaftLog().getNextIndex() - next;
-        long bytes = Math.min(RequestEntries.MAX_BYTES, Math.max(0, entries) * ESTIMATED_ENTRY_BYTES);
-        overBudget =
-                !budget().tryAcquire(getFollowerId(), bytes, next > getRaftLog().getLastCommittedIndex());
-        return overBudget ? NO_ENTRIES : bytes;
-    }
-
-    /**
-     * @param estimate the bytes reserved from the {@code AppendBudget} for this request; {@link #NO_ENTRIES} for a
-     *     heartbeat
-     */
-    private void append(long estimate) throws IOException {
-        long requestRun = window.run();
-        // Build the request outside the window's lock: this may read from disk, which would block the thread that
-        // handles the replies of all groups.
-        AppendEntriesRequestProto request = null;
-        long nextIndex = getFollower().getNextIndex();
-        try {
-            request = newAppendEntriesRequest(callIds.getAndIncrement(), estimate == NO_ENTRIES);
-            if (request == null && hasUnsentCommit()) {
-                request = newAnnouncement(nextIndex);
-            }
-            if (request != null && getFollower().getMatchIndex() == RaftLog.INVALID_LOG_INDEX) {
-                request = LogMatching.withFingerprint(request, getRaftLog());
-            }
-        } catch (IllegalStateException e) {
-            // Ratis reads the follower's next index twice, and throws if a reply has changed it in between. In that
-            // case the next attempt builds a new request.
-            if (getFollower().getNextIndex() == nextIndex) {
-                throw e;
-            }
-        } finally {
-            if (request == null && estimate != NO_ENTRIES) {
-                budget().release(getFollowerId(), estimate);
-            }
+        TermIndex previous = getPrevious(next);
+        if (entries <= 0 && hasUnsentCommit()) {
+            announceCommit(run, previous);
         }
-        if (request == null) {
+        // Without the previous entry, which may have just been purged, the follower could not check that the logs
+        // match.
+        if (entries <= 0
+                || (previous == null
+                        && next > RaftLog.LEAST_VALID_LOG_INDEX
+                        && next != getFollower().getSnapshotIndex() + 1)) {
             return;
         }
-        long bytes = estimate == NO_ENTRIES ? 0 : request.getSerializedSize();
-        budget().correct(getFollowerId(), Math.max(0, estimate), bytes);
-        send(request, requestRun, bytes);
+        long estimate = Math.min(AppendBatch.MAX_BYTES, entries * ESTIMATED_ENTRY_BYTES);
+        overBudget = !budget().tryAcquire(
+                        getFollowerId(), estimate, next > getRaftLog().getLastCommittedIndex());
+        if (overBudget) {
+            return;
+        }
+        try {
+            var data = getServer().getStateMachine().data();
+            var batch = AppendBatch.read(next, getRaftLog()::get, entry -> data.read(entry, null));
+            budget().acquire(getFollowerId(), batch.bytes());
+            reading = new Read(run, previous, batch);
+            if (!sendRead()) {
+                batch.ready().thenRun(this::wake);
+            }
+        } finally {
+            budget().release(getFollowerId(), estimate);
+        }
+    }
+
+    /** Sends the entries that were being read, unless they are obsolete. Returns false if they are still being read. */
+    private boolean sendRead() throws IOException {
+        Read read = reading;
+        if (read != null && read.run() == window.run()) {
+            if (!read.batch().ready().isDone()) {
+                return false;
+            }
+            List<LogEntryProto> entries = read.batch().entries();
+            if (!entries.isEmpty()) {
+                send(read.run(), read.previous(), entries, read.batch().bytes());
+            }
+        }
+        discardRead();
+        return true;
+    }
+
+    private void discardRead() {
+        if (reading != null) {
+            budget().release(getFollowerId(), reading.batch().bytes());
+            reading = null;
+        }
     }
 
     /**
-     * Creates a heartbeat that carries the commit index even if entries are still in flight, which Ratis' own heartbeat
-     * does not do. This is safe because the follower receives the entries before the heartbeat.
+     * Sends a heartbeat that carries the commit index even if entries are still in flight, which other heartbeats do
+     * not. This is safe because the follower receives the entries before the heartbeat.
      */
-    private @Nullable AppendEntriesRequestProto newAnnouncement(long nextIndex) {
-        TermIndex previous = getPrevious(nextIndex);
+    private void announceCommit(long run, @Nullable TermIndex previous) throws IOException {
         if (previous == null) {
-            sentCommitIndex = getRaftLog()
-                    .getLastCommittedIndex(); // The follower lacks entries, and gets the commit index with them.
-            return null;
+            // The follower lacks entries, and gets the commit index with them.
+            sentCommitIndex = getRaftLog().getLastCommittedIndex();
+        } else {
+            send(run, previous, List.of(), 0);
         }
-        return getLeaderState()
-                .newAppendEntriesRequestProto(getFollower(), List.of(), previous, callIds.getAndIncrement());
     }
 
-    private void send(AppendEntriesRequestProto request, long requestRun, long bytes) {
+    /** @param bytes what the request holds of the {@link AppendBudget} until its reply */
+    private void send(long requestRun, @Nullable TermIndex previous, List<LogEntryProto> entries, long bytes)
+            throws IOException {
+        AppendEntriesRequestProto built = getLeaderState()
+                .newAppendEntriesRequestProto(getFollower(), entries, previous, callIds.getAndIncrement());
+        AppendEntriesRequestProto request = getFollower().getMatchIndex() == RaftLog.INVALID_LOG_INDEX
+                ? LogMatching.withFingerprint(built, getRaftLog())
+                : built;
         int count = request.getEntriesCount();
         long firstIndex =
                 count == 0 ? RaftLog.INVALID_LOG_INDEX : request.getEntries(0).getIndex();
@@ -488,7 +479,6 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                         () -> getFollower()
                                 .updateNextIndex(request.getEntries(count - 1).getIndex() + 1));
         if (!counts) {
-            budget().release(getFollowerId(), bytes);
             return;
         }
         if (count > 0 || request.hasPreviousLog()) {
@@ -501,7 +491,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         Timestamp sentAt = Timestamp.currentTime();
         getFollower().updateLastRpcSendTime(count == 0);
         long previousIndex = request.hasPreviousLog() ? request.getPreviousLog().getIndex() : RaftLog.INVALID_LOG_INDEX;
-        getServerRpc().appendEntriesAsync(request).whenComplete((reply, failure) -> {
+        var call = getServerRpc().appendEntriesAsync(request);
+        budget().acquire(getFollowerId(), bytes);
+        call.whenComplete((reply, failure) -> {
             budget().release(getFollowerId(), bytes);
             if (failure == null) {
                 onReply(requestRun, previousIndex, firstIndex, sentAt, reply);

@@ -1,7 +1,6 @@
 package io.raftlog.raft.transport;
 
 import io.raftlog.model.NodeAddress;
-import io.raftlog.raft.workaround.RequestEntries;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -79,7 +78,7 @@ final class RaftMessages {
      * The maximum number of protobuf fields in an append. An entry with a command counts as 25 fields, and a
      * configuration entry with 10 peers as 238.
      */
-    private static final int MAX_APPEND_FIELDS = 256 * RequestEntries.MAX_ENTRIES;
+    private static final int MAX_APPEND_FIELDS = 256 * AppendBatch.MAX_ENTRIES;
 
     private static final int MAX_CONTROL_FIELDS = 2 * ELEMENT_WEIGHT * MAX_PEERS;
 

@@ -148,7 +148,7 @@ class RatisLogBackedStateMachineTest {
         var machine = new DrivenMachine(folder, files, checkpointer, unreplicated);
         files.unreadable = new DamagedEntryException("a bit");
 
-        assertThat(machine.read(5)).isNotDone();
+        assertThat(machine.read(5)).isCompletedExceptionally();
         assertThat(files.damage).containsExactly("a bit");
     }
 
@@ -159,9 +159,9 @@ class RatisLogBackedStateMachineTest {
         files.unreadable = new DamagedEntryException("another entry's");
         machine.lastInLog = TermIndex.valueOf(DrivenMachine.TERM, 4);
 
-        assertThat(machine.read(5)).isNotDone();
+        assertThat(machine.read(5)).isCompletedExceptionally();
         machine.lastInLog = TermIndex.valueOf(DrivenMachine.TERM + 1, 5);
-        assertThat(machine.read(5)).isNotDone();
+        assertThat(machine.read(5)).isCompletedExceptionally();
 
         assertThat(files.damage).isEmpty();
     }

@@ -22,7 +22,8 @@ class AppendBudgetTest {
     @Test
     void releasedBytesCanBeReservedAgain() {
         budget.tryAcquire(ONE, 100, true);
-        budget.correct(ONE, 100, 30);
+        budget.acquire(ONE, 30);
+        budget.release(ONE, 100);
         assertThat(budget.tryAcquire(ONE, 70, true)).isTrue();
 
         budget.release(ONE, 30);
