@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.raftlog.broker.config.NodeStartException;
+import io.raftlog.broker.runtime.PeerPorts;
 import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.raft.host.RaftHost;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -72,12 +72,13 @@ class ListenersTest {
     @Test
     void aRaftPortInUseIsDetectedBeforeRatisStarts() throws IOException {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            var config = new RaftHost.Config(
+            var config = PeerPorts.config(
                     1,
                     folder,
                     new NodeAddress("127.0.0.1", taken.getLocalPort()),
                     Duration.ofSeconds(1),
-                    (reason, cause) -> {});
+                    (reason, cause) -> {},
+                    new PeerPorts.AnyNode(""));
 
             NodeStartException refused = catchThrowableOfType(
                     NodeStartException.class,
@@ -92,8 +93,13 @@ class ListenersTest {
 
     @Test
     void anUnresolvableHostIsNamedWithTheKeyToChange() {
-        var config = new RaftHost.Config(
-                1, folder, new NodeAddress("host.invalid", 9501), Duration.ofSeconds(1), (reason, cause) -> {});
+        var config = PeerPorts.config(
+                1,
+                folder,
+                new NodeAddress("host.invalid", 9501),
+                Duration.ofSeconds(1),
+                (reason, cause) -> {},
+                new PeerPorts.AnyNode(""));
 
         NodeStartException refused = catchThrowableOfType(
                 NodeStartException.class,

@@ -9,26 +9,6 @@ import java.util.UUID;
  * <p>Thread-safe. The methods are called for each frame, and must not block.
  */
 public interface ClusterNodes {
-    /** A cluster that contains every node id, for a Raft host that runs without metadata. */
-    static ClusterNodes any(String clusterId) {
-        return new ClusterNodes() {
-            @Override
-            public String clusterId() {
-                return clusterId;
-            }
-
-            @Override
-            public boolean contains(int nodeId) {
-                return true;
-            }
-
-            @Override
-            public Optional<UUID> metadataGroup() {
-                return Optional.empty();
-            }
-        };
-    }
-
     String clusterId();
 
     /** Whether the node belongs to the cluster, according to this node's metadata, which may be stale. */

@@ -11,9 +11,11 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
 import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.ProposalRejectedException;
+import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteFailureException;
 import io.raftlog.raft.RemoteGroupState;
@@ -470,14 +472,15 @@ class HostilePeersTest {
     private RaftHost node(int nodeId) throws IOException {
         RaftHost host = hosts.get(nodeId);
         if (host == null) {
-            var config = new RaftHost.Config(
+            var config = HostConfigs.of(
                     nodeId,
                     folder.resolve("raft-" + nodeId),
                     member(nodeId).address(),
                     NEVER,
-                    (reason, cause) -> halts.add(reason + ": " + cause));
-            host = RaftHost.start(
-                    config.with(new ThreeNodes()), group -> open(nodeId).machine());
+                    (reason, cause) -> halts.add(reason + ": " + cause),
+                    RaftLogPolicy.DEFAULT,
+                    new ThreeNodes());
+            host = RaftHost.start(config, group -> open(nodeId).machine());
             host.peers().port().addNode(member(VICTIM));
             hosts.put(nodeId, host);
         }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.GroupQuarantinedException;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
@@ -109,7 +110,7 @@ final class ReplicaCluster implements AutoCloseable {
     void start(int node) {
         try {
             FailStop failStop = (reason, cause) -> halts.add("node " + node + ": " + reason + ": " + cause);
-            var config = new RaftHost.Config(
+            var config = HostConfigs.of(
                     node, raftDirectory(node), members.get(node - 1).address(), electionTimeout, failStop, raftLog);
             var host = RaftHost.start(config, id -> open(node).machine());
             hosts.put(node, host);

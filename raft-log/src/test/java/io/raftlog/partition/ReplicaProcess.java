@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.FailStop;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
@@ -47,7 +48,7 @@ final class ReplicaProcess {
         }
         var replica = new AtomicReference<PartitionReplica>();
         var executor = Executors.newFixedThreadPool(2);
-        var config = new RaftHost.Config(
+        var config = HostConfigs.of(
                 node,
                 directory.resolve("raft"),
                 members.get(node - 1).address(),

@@ -53,7 +53,7 @@ class BreakingConnectionsTest {
                 var commands = new ConcurrentLinkedQueue<Integer>();
                 applied.add(commands);
                 RaftHost host = RaftHost.start(
-                        new RaftHost.Config(
+                        HostConfigs.of(
                                 node,
                                 folder.resolve("node-" + node),
                                 binds.get(node - 1),

@@ -153,7 +153,7 @@ class ClosingRaftHostTest {
     private RaftHost start(RaftMember member, PlainLogMachine machine) throws IOException {
         Path directory = Files.createDirectory(folder.resolve(String.valueOf(member.nodeId())));
         return RaftHost.start(
-                new RaftHost.Config(
+                HostConfigs.of(
                         member.nodeId(), directory, member.address(), Duration.ofMillis(500), (reason, cause) -> {
                             throw new AssertionError(reason, cause);
                         }),

@@ -29,7 +29,7 @@ class EntryDataIsForcedTest {
         RaftMember alone = LoopbackMembers.alone();
         var disk = new SlowDisk();
         try (RaftHost host = RaftHost.start(
-                new RaftHost.Config(1, folder, alone.address(), Duration.ofMillis(500), (reason, cause) -> {
+                HostConfigs.of(1, folder, alone.address(), Duration.ofMillis(500), (reason, cause) -> {
                     throw new AssertionError(reason, cause);
                 }),
                 groupId -> disk)) {

@@ -99,7 +99,7 @@ class NewReplicaVotesTest {
 
     private RaftHost start(RaftMember member) throws IOException {
         RaftHost host = RaftHost.start(
-                new RaftHost.Config(
+                HostConfigs.of(
                         member.nodeId(),
                         folder.resolve("node-" + member.nodeId()),
                         member.address(),

@@ -102,7 +102,7 @@ class PromotedListenerTest {
 
     private RaftHost start(RaftMember member) throws IOException {
         return RaftHost.start(
-                new RaftHost.Config(
+                HostConfigs.of(
                         member.nodeId(),
                         folder.resolve("node-" + member.nodeId()),
                         member.address(),

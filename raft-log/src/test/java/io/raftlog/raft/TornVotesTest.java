@@ -90,7 +90,7 @@ class TornVotesTest {
         List<Integer> commands = new CopyOnWriteArrayList<>();
         applied.put(member.nodeId(), commands);
         return RaftHost.start(
-                new RaftHost.Config(
+                HostConfigs.of(
                         member.nodeId(),
                         directory,
                         member.address(), // Long enough that no election rewrites the vote files during the copy.

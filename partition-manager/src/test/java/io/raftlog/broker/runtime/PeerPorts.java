@@ -1,9 +1,13 @@
 package io.raftlog.broker.runtime;
 
+import io.raftlog.budget.NodeBudgets;
+import io.raftlog.format.Format;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
 import java.io.IOException;
@@ -14,6 +18,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /** The real Raft ports of nodes that have no Raft groups. The nodes know each other's addresses. */
@@ -41,13 +47,13 @@ public final class PeerPorts implements AutoCloseable {
     }
 
     public PeerPort start(int nodeId, String clusterId) throws IOException {
-        var config = new RaftHost.Config(
-                        nodeId,
-                        folder.resolve("port-" + nodeId),
-                        new NodeAddress("127.0.0.1", 0),
-                        Duration.ofSeconds(1),
-                        FAIL)
-                .with(ClusterNodes.any(clusterId));
+        var config = config(
+                nodeId,
+                folder.resolve("port-" + nodeId),
+                new NodeAddress("127.0.0.1", 0),
+                Duration.ofSeconds(1),
+                FAIL,
+                new AnyNode(clusterId));
         RaftHost host = RaftHost.start(config, group -> {
             throw new AssertionError(group);
         });
@@ -77,6 +83,39 @@ public final class PeerPorts implements AutoCloseable {
     public void close() throws IOException {
         for (RaftHost host : hosts.values()) {
             host.close();
+        }
+    }
+
+    public static RaftHost.Config config(
+            int nodeId,
+            Path directory,
+            NodeAddress bind,
+            Duration electionTimeout,
+            FailStop failStop,
+            ClusterNodes nodes) {
+        return new RaftHost.Config(
+                nodeId,
+                directory,
+                bind,
+                NodeBudgets.ofHeap(),
+                PeerRoutes.DIRECT,
+                electionTimeout,
+                failStop,
+                RaftLogPolicy.DEFAULT,
+                () -> Format.NEWEST_LEVEL,
+                nodes);
+    }
+
+    /** A cluster that contains every node id. */
+    public record AnyNode(String clusterId) implements ClusterNodes {
+        @Override
+        public boolean contains(int nodeId) {
+            return true;
+        }
+
+        @Override
+        public Optional<UUID> metadataGroup() {
+            return Optional.empty();
         }
     }
 }

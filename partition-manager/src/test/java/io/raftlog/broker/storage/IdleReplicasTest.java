@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.broker.MemoryMetadata;
 import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.broker.runtime.PeerPorts;
 import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
@@ -66,10 +67,15 @@ class IdleReplicasTest {
                         () -> 0,
                         executor),
                 PartitionReplica.Observer.NONE);
-        var config = new RaftHost.Config(
-                1, directory.raft(), new NodeAddress("127.0.0.1", 0), Duration.ofMillis(100), (reason, cause) -> {
+        var config = PeerPorts.config(
+                1,
+                directory.raft(),
+                new NodeAddress("127.0.0.1", 0),
+                Duration.ofMillis(100),
+                (reason, cause) -> {
                     throw new AssertionError(reason, cause);
-                });
+                },
+                new PeerPorts.AnyNode(""));
         host = RaftHost.start(config, group -> replicas.open(id));
         int port = host.raftServer().getServerRpc().getInetSocketAddress().getPort();
         host.addGroup(id.asUuid(), List.of(new RaftMember(1, new NodeAddress("127.0.0.1", port))));

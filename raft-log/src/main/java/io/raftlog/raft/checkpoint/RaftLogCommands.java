@@ -3,11 +3,10 @@ package io.raftlog.raft.checkpoint;
 import io.raftlog.raft.ratis.Bytes;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.Iterator;
-import java.util.NoSuchElementException;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.thirdparty.com.google.common.collect.AbstractIterator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,10 +15,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to one thread.
  */
-final class RaftLogCommands implements Iterator<ByteBuffer> {
+public final class RaftLogCommands extends AbstractIterator<ByteBuffer> {
     private final RaftLog log;
     private long nextIndex;
-    private @Nullable ByteBuffer next;
 
     RaftLogCommands(RaftLog log) {
         this(log, log.getStartIndex());
@@ -32,38 +30,21 @@ final class RaftLogCommands implements Iterator<ByteBuffer> {
     }
 
     @Override
-    public boolean hasNext() {
-        while (next == null) {
-            LogEntryProto entry = entry(log, nextIndex);
-            if (entry == null) {
-                return false;
-            }
-            nextIndex++;
+    protected @Nullable ByteBuffer computeNext() {
+        for (LogEntryProto entry = entry(log, nextIndex++); entry != null; entry = entry(log, nextIndex++)) {
             if (entry.hasStateMachineLogEntry()) {
-                next = Bytes.buffer(entry.getStateMachineLogEntry().getLogData());
+                return Bytes.buffer(entry.getStateMachineLogEntry().getLogData());
             }
         }
-        return true;
+        return endOfData();
     }
 
-    static @Nullable LogEntryProto entry(RaftLog log, long index) {
+    /** Returns an entry, or null if the log lacks it. */
+    public static @Nullable LogEntryProto entry(RaftLog log, long index) {
         try {
             return log.get(index);
         } catch (RaftLogIOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    @Override
-    public ByteBuffer next() {
-        if (!hasNext()) {
-            throw new NoSuchElementException();
-        }
-        ByteBuffer command = next;
-        next = null;
-        if (command == null) {
-            throw new NoSuchElementException();
-        }
-        return command;
     }
 }

@@ -7,13 +7,11 @@ import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.RatisCandidate;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -31,8 +29,6 @@ import org.slf4j.LoggerFactory;
  */
 public record ElectionTrigger(RaftServer server) {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionTrigger.class);
-    private static final RatisCandidate CANDIDATE = RatisCandidate.create();
-    private static final ElectionTimers TIMERS = ElectionTimers.INSTANCE;
 
     /**
      * Returns the position of the local replica, or empty if the group is not open on this node or its Raft log is
@@ -46,10 +42,7 @@ public record ElectionTrigger(RaftServer server) {
                 return Optional.empty();
             }
             RaftPeerId leader = division.getInfo().getLeaderId();
-            Set<Integer> voters = new HashSet<>();
-            for (RaftPeer voter : division.getRaftConf().getCurrentPeers()) {
-                voters.add(PeerIds.nodeId(voter.getId()));
-            }
+            Set<Integer> voters = PeerIds.nodeIds(division.getRaftConf().getCurrentPeers());
             return Optional.of(new ReplicaPosition(
                     groupId,
                     leader == null ? 0 : PeerIds.nodeId(leader),
@@ -63,7 +56,7 @@ public record ElectionTrigger(RaftServer server) {
     public boolean startElection(UUID groupId) throws IOException {
         RaftServer.Division division = division(groupId);
         try {
-            return CANDIDATE.startElection(division);
+            return RatisCandidate.startElection(division);
         } catch (IllegalStateException e) {
             if (division.getInfo().isAlive()) {
                 throw e;
@@ -75,13 +68,13 @@ public record ElectionTrigger(RaftServer server) {
 
     /** See {@link RatisCandidate#startElectionIfLeaderless}. */
     boolean startElectionIfLeaderless(UUID groupId) throws IOException {
-        return CANDIDATE.startElectionIfLeaderless(division(groupId));
+        return RatisCandidate.startElectionIfLeaderless(division(groupId));
     }
 
     /** Resets the group's election timer. */
     public void postponeElection(UUID groupId) {
         try {
-            TIMERS.postpone(division(groupId));
+            ElectionTimers.postpone(division(groupId));
         } catch (IOException | IllegalStateException notOpen) {
             LOG.trace("group {} has just been removed", groupId, notOpen);
         }
@@ -119,7 +112,7 @@ public record ElectionTrigger(RaftServer server) {
     private static GroupLeadership leadershipOf(UUID group, RaftServer.Division division) {
         DivisionInfo info = division.getInfo();
         RaftPeerId leader = info.getLeaderId();
-        long overdueMs = TIMERS.overdueMs(division);
+        long overdueMs = ElectionTimers.overdueMs(division);
         // A leader that steps down reports it before it forgets that it was the leader.
         if (leader != null && (info.isLeader() || !leader.equals(division.getId()))) {
             return overdueMs >= 0

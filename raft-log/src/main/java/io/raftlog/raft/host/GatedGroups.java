@@ -18,7 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.jspecify.annotations.Nullable;
+import org.apache.ratis.thirdparty.com.google.common.base.Throwables;
 
 /**
  * Runs the start gate for each group. A group's state machine is created before Ratis needs it, because the gate checks
@@ -72,10 +72,10 @@ final class GatedGroups implements AutoCloseable {
         try {
             machine = machines.apply(groupId);
         } catch (RuntimeException e) {
-            CorruptLogException corrupt = corruptionIn(e);
-            if (corrupt == null) {
-                throw e;
-            }
+            Throwable corrupt = Throwables.getCausalChain(e).stream()
+                    .filter(CorruptLogException.class::isInstance)
+                    .findFirst()
+                    .orElseThrow(() -> e);
             gate.quarantine(groupId, String.valueOf(corrupt.getMessage()));
             return false;
         }
@@ -96,15 +96,6 @@ final class GatedGroups implements AutoCloseable {
         return machine.restored()
                 .map(position -> new MachineContent(position, machine.restoredFromSeed()))
                 .orElse(MachineContent.NOTHING);
-    }
-
-    private static @Nullable CorruptLogException corruptionIn(Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof CorruptLogException corrupt) {
-                return corrupt;
-            }
-        }
-        return null;
     }
 
     /** Hands over the state machine and durable mark of an admitted group. The caller must close both. */

@@ -78,10 +78,7 @@ final class GroupLifecycle {
             close(groupId, closes::expect);
             closes.cancelExpectation(groupId);
         }
-        if (!gate.admit(groupId, history)) {
-            throw new GroupQuarantinedException(
-                    groupId, String.valueOf(gate.quarantined().get(groupId)));
-        }
+        admit(groupId, history);
         newReplicas.opens(group.getGroupId(), history);
         paused.pause(group.getGroupId());
         try {
@@ -101,11 +98,15 @@ final class GroupLifecycle {
      */
     synchronized void append(UUID groupId, long term, List<LogEntryProto> entries) throws IOException {
         closeKeepingLog(groupId);
-        if (!gate.admit(groupId, ReplicaHistory.UNKNOWN)) {
+        admit(groupId, ReplicaHistory.UNKNOWN);
+        gate.append(groupId, term, entries);
+    }
+
+    private void admit(UUID groupId, ReplicaHistory history) throws IOException {
+        if (!gate.admit(groupId, history)) {
             throw new GroupQuarantinedException(
                     groupId, String.valueOf(gate.quarantined().get(groupId)));
         }
-        gate.append(groupId, term, entries);
     }
 
     synchronized void quarantine(UUID groupId, String reason) throws IOException {
@@ -161,7 +162,7 @@ final class GroupLifecycle {
      * Closes a group that has no RPCs in flight. Runs on a separate thread, which continues even if the caller times
      * out.
      */
-    private RaftGroupId closeDrained(RaftGroupId group) throws IOException, ReflectiveOperationException {
+    private RaftGroupId closeDrained(RaftGroupId group) throws IOException {
         try {
             RaftServer.Division replica = server.getDivision(group);
             RatisStateMachine machine = machine(replica);

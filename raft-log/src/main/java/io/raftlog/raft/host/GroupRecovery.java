@@ -11,18 +11,15 @@ import io.raftlog.raft.transport.PeerIds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 
@@ -55,16 +52,12 @@ public final class GroupRecovery {
                     division.getInfo().getCurrentTerm(),
                     division.getInfo().isLeader(),
                     elections.position(groupId).map(ReplicaPosition::last).orElse(EntryPosition.NONE),
-                    nodeIds(division.getRaftConf().getCurrentPeers()),
-                    nodeIds(division.getRaftConf().getPreviousPeers()));
+                    PeerIds.nodeIds(division.getRaftConf().getCurrentPeers()),
+                    PeerIds.nodeIds(division.getRaftConf().getPreviousPeers()));
             return division.getInfo().isAlive() ? Optional.of(state) : Optional.empty();
         } catch (IOException | IllegalStateException notOpen) {
             return Optional.empty();
         }
-    }
-
-    private static Set<Integer> nodeIds(Collection<RaftPeer> peers) {
-        return peers.stream().map(peer -> PeerIds.nodeId(peer.getId())).collect(Collectors.toSet());
     }
 
     /**

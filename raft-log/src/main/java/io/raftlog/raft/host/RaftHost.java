@@ -2,7 +2,6 @@ package io.raftlog.raft.host;
 
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool;
-import io.raftlog.format.Format;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
@@ -86,36 +85,7 @@ public final class RaftHost implements AutoCloseable {
             FailStop failStop,
             RaftLogPolicy raftLog,
             IntSupplier clusterLevel,
-            ClusterNodes nodes) {
-        public Config(
-                int nodeId,
-                Path directory,
-                NodeAddress bind,
-                Duration electionTimeout,
-                FailStop failStop,
-                RaftLogPolicy raftLog) {
-            this(
-                    nodeId,
-                    directory,
-                    bind,
-                    NodeBudgets.ofHeap(),
-                    PeerRoutes.DIRECT,
-                    electionTimeout,
-                    failStop,
-                    raftLog,
-                    () -> Format.NEWEST_LEVEL,
-                    ClusterNodes.any(""));
-        }
-
-        public Config(int nodeId, Path directory, NodeAddress bind, Duration electionTimeout, FailStop failStop) {
-            this(nodeId, directory, bind, electionTimeout, failStop, RaftLogPolicy.DEFAULT);
-        }
-
-        public Config with(ClusterNodes others) {
-            return new Config(
-                    nodeId, directory, bind, budgets, routes, electionTimeout, failStop, raftLog, clusterLevel, others);
-        }
-    }
+            ClusterNodes nodes) {}
 
     private final Config config;
     private final GatedGroups gate;

@@ -42,11 +42,7 @@ public final class RaftPeers {
     /** Queries a node for its state of a group. May block for seconds. */
     public RemoteGroupState probe(UUID groupId, RaftMember node) {
         try {
-            return switch (transport.probe(PeerIds.peer(node), groupId)) {
-                case ABSENT -> RemoteGroupState.ABSENT;
-                case EMPTY -> RemoteGroupState.EMPTY;
-                case WRITTEN -> RemoteGroupState.WRITTEN;
-            };
+            return transport.probe(PeerIds.peer(node), groupId);
         } catch (IOException e) {
             LOG.debug("no response from node {} about group {}", node.nodeId(), groupId, e);
             return RemoteGroupState.UNREACHABLE;

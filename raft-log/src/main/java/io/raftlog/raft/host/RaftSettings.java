@@ -66,8 +66,6 @@ final class RaftSettings {
         // starved or suspended. Continuing after a pause is safe, because reads use no leader lease.
         properties.setTimeDuration(
                 RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, TimeDuration.valueOf(10_000, TimeUnit.DAYS));
-        // Send appends without delay, because any delay adds directly to the latency of a single record.
-        RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, millis(0));
         // Do not chain appends on a follower, or each would wait for the fsync of the previous one. Ratis would
         // also take a new leader's entry for a duplicate of the pending one at its index, and acknowledge it unwritten.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);

@@ -53,9 +53,7 @@ final class RatisMembership {
         boolean stable = known.getPreviousPeers(RaftPeerRole.FOLLOWER).isEmpty()
                 && known.getPreviousPeers(RaftPeerRole.LISTENER).isEmpty();
         boolean committed = division.getRaftLog().getLastCommittedIndex() >= known.getLogEntryIndex();
-        Set<Integer> voters = known.getCurrentPeers(RaftPeerRole.FOLLOWER).stream()
-                .map(peer -> PeerIds.nodeId(peer.getId()))
-                .collect(Collectors.toSet());
+        Set<Integer> voters = PeerIds.nodeIds(known.getCurrentPeers(RaftPeerRole.FOLLOWER));
         List<RaftGroupStatus.Follower> joining = nonMembers(division);
         return new RaftGroupMembership(voters, stable && committed && !changing.contains(groupId), joining);
     }

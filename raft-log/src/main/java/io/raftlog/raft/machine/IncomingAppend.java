@@ -4,6 +4,7 @@ import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.IncomingEntry;
 import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.ReplicatedStateMachine;
+import io.raftlog.raft.checkpoint.RaftLogCommands;
 import io.raftlog.raft.journal.Journal;
 import io.raftlog.raft.ratis.Bytes;
 import io.raftlog.raft.transport.InvalidMessageException;
@@ -11,9 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
-import java.util.NoSuchElementException;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
@@ -21,6 +20,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.thirdparty.com.google.common.collect.AbstractIterator;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -139,7 +139,7 @@ final class IncomingAppend {
         return commands;
     }
 
-    private static ByteString dataOf(LogEntryProto entry) {
+    static ByteString dataOf(LogEntryProto entry) {
         return entry.getStateMachineLogEntry().getStateMachineEntry().getStateMachineData();
     }
 
@@ -152,38 +152,23 @@ final class IncomingAppend {
      * Iterates over the unapplied commands below an index, newest first. They are read lazily, because validation
      * usually needs only one.
      */
-    private final class Preceding implements Iterator<ByteBuffer> {
+    private final class Preceding extends AbstractIterator<ByteBuffer> {
         private long index;
-        private @Nullable ByteBuffer next;
 
         Preceding(long index) {
             this.index = index;
         }
 
         @Override
-        public boolean hasNext() {
-            while (next == null && index - 1 > appliedIndex) {
-                try {
-                    // An entry is missing only if it was applied and purged meanwhile.
-                    LogEntryProto entry = log.get(--index);
-                    if (entry != null && entry.hasStateMachineLogEntry()) {
-                        next = Bytes.buffer(entry.getStateMachineLogEntry().getLogData());
-                    }
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
+        protected @Nullable ByteBuffer computeNext() {
+            while (--index > appliedIndex) {
+                // An entry is missing only if it was applied and purged meanwhile.
+                LogEntryProto entry = RaftLogCommands.entry(log, index);
+                if (entry != null && entry.hasStateMachineLogEntry()) {
+                    return Bytes.buffer(entry.getStateMachineLogEntry().getLogData());
                 }
             }
-            return next != null;
-        }
-
-        @Override
-        public ByteBuffer next() {
-            if (!hasNext() || next == null) {
-                throw new NoSuchElementException();
-            }
-            ByteBuffer command = next;
-            next = null;
-            return command;
+            return endOfData();
         }
     }
 }

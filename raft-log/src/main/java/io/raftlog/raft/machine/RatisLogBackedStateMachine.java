@@ -91,13 +91,9 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     @Override
     public void validate(AppendEntriesRequestProto request) throws IOException {
         super.validate(request);
-        long bytes = 0;
-        for (LogEntryProto entry : request.getEntriesList()) {
-            bytes += entry.getStateMachineLogEntry()
-                    .getStateMachineEntry()
-                    .getStateMachineData()
-                    .size();
-        }
+        long bytes = request.getEntriesList().stream()
+                .mapToLong(entry -> IncomingAppend.dataOf(entry).size())
+                .sum();
         if (bytes == 0) {
             return;
         }
@@ -201,7 +197,9 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
 
     private void readFromFiles(LogEntryProto entry, CompletableFuture<ByteString> fromDisk) throws IOException {
         try {
-            fromDisk.complete(fromFiles(entry));
+            var position = new EntryPosition(entry.getTerm(), entry.getIndex());
+            fromDisk.complete(Bytes.share(machine.read(
+                    position, Bytes.buffer(entry.getStateMachineLogEntry().getLogData()))));
         } catch (DamagedEntryException e) {
             // Report corruption only if the entry is still in the log: a deposed leader's appender may read a truncated
             // entry.
@@ -210,12 +208,6 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
             }
             fromDisk.completeExceptionally(e);
         }
-    }
-
-    private ByteString fromFiles(LogEntryProto entry) throws IOException {
-        return Bytes.share(machine.read(
-                new EntryPosition(entry.getTerm(), entry.getIndex()),
-                Bytes.buffer(entry.getStateMachineLogEntry().getLogData())));
     }
 
     /** Contrary to Ratis' Javadoc, {@code index} is the first entry to remove. */

@@ -32,7 +32,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -185,17 +184,9 @@ public final class ProposalRouter {
     private CompletableFuture<ProposalResponse> proposeHere(int nodeId, UUID groupId, ByteBuffer command) {
         var proposed = new Proposed(nodeId, Bytes.share(command));
         try {
-            RaftGroupId group = RaftGroupId.valueOf(groupId);
-            var request = RaftClientRequest.newBuilder()
-                    .setClientId(clientId)
-                    .setServerId(server.get().getId())
-                    .setGroupId(group)
-                    .setCallId(callIds.incrementAndGet())
-                    .setMessage(proposed)
-                    .setType(RaftClientRequest.writeRequestType())
-                    .build();
-            return ((RaftClientAsynchronousProtocol) server.get().getDivision(group))
-                    .submitClientRequestAsync(request)
+            RaftServer.Division group = server.get().getDivision(RaftGroupId.valueOf(groupId));
+            return RatisGroup.submit(
+                            group, clientId, callIds.incrementAndGet(), proposed, RaftClientRequest.writeRequestType())
                     .thenApply(reply -> responseOf(reply, proposed));
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);

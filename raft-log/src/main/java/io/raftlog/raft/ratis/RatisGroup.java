@@ -73,7 +73,7 @@ public final class RatisGroup implements RaftGroupHandle {
     public void installWorkarounds() throws IOException {
         RaftServer.Division replica = division();
         ApplySignal.replaceIn(replica);
-        ElectionTimers.INSTANCE.keepAsleep(replica);
+        ElectionTimers.keepAsleep(replica);
         SharedThreads.replaceIn(
                 replica,
                 task -> transport().repliesTo(replica.getInfo().getLeaderId()).execute(task));
@@ -107,12 +107,8 @@ public final class RatisGroup implements RaftGroupHandle {
 
     /** Index of the last entry in this replica's Raft log; -1 if there is none. */
     public long lastIndex() {
-        try {
-            TermIndex last = division().getRaftLog().getLastEntryTermIndex();
-            return last == null ? RaftLog.INVALID_LOG_INDEX : last.getIndex();
-        } catch (IOException e) {
-            throw new IllegalStateException("group " + groupId + " is not open", e);
-        }
+        TermIndex last = openDivision().getRaftLog().getLastEntryTermIndex();
+        return last == null ? RaftLog.INVALID_LOG_INDEX : last.getIndex();
     }
 
     /** The number of entries in this replica's Raft log. */
@@ -180,22 +176,26 @@ public final class RatisGroup implements RaftGroupHandle {
 
     private CompletableFuture<RaftClientReply> submit(Message message, RaftClientRequest.Type type) {
         try {
-            var request = RaftClientRequest.newBuilder()
-                    .setClientId(clientId)
-                    .setServerId(server.getId())
-                    .setGroupId(groupId)
-                    .setCallId(callIds.incrementAndGet())
-                    .setMessage(message)
-                    .setType(type)
-                    .build();
-            // Submit directly to the division: going through the server would cost two more thread switches per
-            // request.
-            return ((RaftClientAsynchronousProtocol) division())
-                    .submitClientRequestAsync(request)
+            return submit(division(), clientId, callIds.incrementAndGet(), message, type)
                     .thenApply(RatisGroup::requireSuccess);
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    /** Submits directly to the division: going through the server would cost two more thread switches per request. */
+    static CompletableFuture<RaftClientReply> submit(
+            RaftServer.Division division, ClientId client, long callId, Message message, RaftClientRequest.Type type)
+            throws IOException {
+        var request = RaftClientRequest.newBuilder()
+                .setClientId(client)
+                .setServerId(division.getId())
+                .setGroupId(division.getMemberId().getGroupId())
+                .setCallId(callId)
+                .setMessage(message)
+                .setType(type)
+                .build();
+        return ((RaftClientAsynchronousProtocol) division).submitClientRequestAsync(request);
     }
 
     /**

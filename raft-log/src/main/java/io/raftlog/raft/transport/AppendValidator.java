@@ -14,7 +14,5 @@ public interface AppendValidator {
     void validate(AppendEntriesRequestProto request) throws IOException;
 
     /** Whether the replica is forcing a new term or vote. Ratis holds its lock meanwhile, so an append would wait for the disk. */
-    default boolean isSavingVote() {
-        return false;
-    }
+    boolean isSavingVote();
 }

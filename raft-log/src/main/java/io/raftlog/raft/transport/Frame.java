@@ -4,7 +4,6 @@ import io.raftlog.budget.NodeBudgets;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.util.Arrays;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
@@ -124,19 +123,11 @@ record Frame(FrameKind kind, long call, Payload payload) {
         buffer.writeFixed32NoTag(Integer.reverseBytes(value));
     }
 
-    static CodedOutputStream buffer(OutputStream out, int bytes) {
-        return CodedOutputStream.newInstance(out, bytes);
-    }
-
     /**
      * Reads one frame, blocking until it is complete. The payload is not parsed.
      *
      * @throws IOException if the connection is closed or the frame is invalid
      */
-    static Frame readFrom(DataInputStream in) throws IOException {
-        return readFrom(in, Memory.UNLIMITED);
-    }
-
     static Frame readFrom(DataInputStream in, Memory memory) throws IOException {
         int length = in.readInt();
         if (length < HEADER_BYTES || length > MAX_BYTES) {

@@ -34,7 +34,7 @@ final class FrameWriter {
     /** @param onFailure called once, by the thread whose write failed; later frames are dropped */
     FrameWriter(OutputStream out, Consumer<IOException> onFailure) {
         this.out = out;
-        this.buffer = Frame.buffer(out, BUFFER_BYTES);
+        this.buffer = CodedOutputStream.newInstance(out, BUFFER_BYTES);
         this.onFailure = onFailure;
     }
 

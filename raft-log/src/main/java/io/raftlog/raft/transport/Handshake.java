@@ -25,10 +25,6 @@ record Handshake(String clusterId, int nodeId, long generation, DirectoryEpoch r
     private static final int SUFFIX_BYTES = 1 + DirectoryEpoch.BYTES;
     static final int MAX_BYTES = 1 << 10;
 
-    Handshake(String clusterId, int nodeId, long generation) {
-        this(clusterId, nodeId, generation, DirectoryEpoch.NONE);
-    }
-
     Frame.Payload toPayload() {
         ByteBuffer prefix = ByteBuffer.allocate(PREFIX_BYTES).putInt(nodeId).putLong(generation);
         ByteString bytes = ByteString.copyFrom(prefix.flip()).concat(ByteString.copyFromUtf8(clusterId));

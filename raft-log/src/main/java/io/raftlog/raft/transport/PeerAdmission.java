@@ -2,6 +2,7 @@ package io.raftlog.raft.transport;
 
 import io.raftlog.common.ThrottledLog;
 import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.RemoteGroupState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -185,7 +186,7 @@ final class PeerAdmission {
         return nodes.contains(nodeId)
                 || nodes.metadataGroup()
                         .map(RaftGroupId::valueOf)
-                        .filter(group -> GroupPresence.at(server, group) != GroupPresence.ABSENT)
+                        .filter(group -> GroupProbe.at(server, group) != RemoteGroupState.ABSENT)
                         .filter(group -> isVoter(nodeId, group))
                         .isPresent();
     }
@@ -199,7 +200,7 @@ final class PeerAdmission {
     }
 
     private static boolean isVoter(int nodeId, RaftServer.Division replica) {
-        return replica.getRaftConf().getAllPeers().stream().anyMatch(peer -> PeerIds.nodeId(peer.getId()) == nodeId);
+        return PeerIds.nodeIds(replica.getRaftConf().getAllPeers()).contains(nodeId);
     }
 
     /**

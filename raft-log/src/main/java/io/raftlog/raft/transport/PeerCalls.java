@@ -93,7 +93,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         this.newReplicas = newReplicas;
         this.blockingExecutor = blockingExecutor;
         this.queues = new GroupCallQueues(blockingExecutor);
-        this.leaders = new LeaderConfirmations(server, paused, ElectionTimers.INSTANCE::postpone);
+        this.leaders = new LeaderConfirmations(server, paused, ElectionTimers::postpone);
     }
 
     @Override
@@ -168,7 +168,7 @@ final class PeerCalls implements PeerListener.Handshakes {
             case CALL -> methods.handleCall(caller, payload);
             // A node probes the others before it has joined, so the caller need not be a member.
             case PROBE ->
-                CompletableFuture.completedFuture(new Frame.Payload.Bytes(GroupPresence.response(server, payload)));
+                CompletableFuture.completedFuture(new Frame.Payload.Bytes(GroupProbe.response(server, payload)));
             case HEARTBEAT -> CompletableFuture.completedFuture(confirm(caller, payload));
             case IDENTIFY, STREAM, MESSAGE, REPLY, FAILED ->
                 throw new IOException("a " + kind + " frame is not a call");
@@ -217,8 +217,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         RaftGroupId group = groupOf(append.getServerRequest());
         boolean inline = (replica.isFollower() || replica.isListener())
                 && replica.getCurrentTerm() == append.getLeaderTerm()
-                && !(server.getDivision(group).getStateMachine() instanceof AppendValidator machine
-                        && machine.isSavingVote());
+                && !((AppendValidator) server.getDivision(group).getStateMachine()).isSavingVote();
         return inline
                 ? queues.runOrEnqueue(group, () -> appendNow(group, append))
                 : queues.add(group, () -> appendNow(group, append));

@@ -1,8 +1,11 @@
 package io.raftlog.raft.transport;
 
 import io.raftlog.raft.RaftMember;
+import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftGroup;
@@ -21,6 +24,10 @@ public final class PeerIds {
 
     public static int nodeId(RaftPeerId peer) {
         return parse(peer.toByteString());
+    }
+
+    public static Set<Integer> nodeIds(Collection<RaftPeer> peers) {
+        return peers.stream().map(peer -> nodeId(peer.getId())).collect(Collectors.toSet());
     }
 
     /**

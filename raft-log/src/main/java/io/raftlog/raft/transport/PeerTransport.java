@@ -7,6 +7,7 @@ import io.raftlog.common.ThrottledLog;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.RemoteGroupState;
 import io.raftlog.raft.workaround.GrantedVotes;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -449,10 +450,10 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     }
 
     /** Queries the state of another node's replica of a group. Blocks until the reply arrives or the call times out. */
-    public GroupPresence probe(RaftPeer peer, UUID groupId) throws IOException {
+    public RemoteGroupState probe(RaftPeer peer, UUID groupId) throws IOException {
         peers.add(peer);
-        return GroupPresence.read(await(
-                peers.call(peer.getId(), FrameKind.PROBE, new Frame.Payload.Bytes(GroupPresence.request(groupId)))));
+        return GroupProbe.read(
+                await(peers.call(peer.getId(), FrameKind.PROBE, new Frame.Payload.Bytes(GroupProbe.request(groupId)))));
     }
 
     @FunctionalInterface

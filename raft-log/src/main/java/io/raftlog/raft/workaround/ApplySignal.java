@@ -1,6 +1,8 @@
 package io.raftlog.raft.workaround;
 
-import java.util.Objects;
+import java.lang.reflect.Method;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
@@ -17,10 +19,14 @@ public final class ApplySignal extends AwaitForSignal {
     /** The maximum wait. If Ratis ever fails to signal a commit, the watchdog calls {@link #wake} sooner. */
     private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final LatchedSignal latch = new LatchedSignal();
+    private static final Method NOTIFY =
+            RatisInternals.method(RatisInternals.type("StateMachineUpdater"), "notifyUpdater");
 
-    private ApplySignal(RaftServer.Division division) {
-        super(division.getMemberId());
+    /** Keeps a signal until the next wait. */
+    private final BlockingQueue<Boolean> pending = new ArrayBlockingQueue<>(1);
+
+    ApplySignal(Object name) {
+        super(name);
     }
 
     /**
@@ -28,45 +34,27 @@ public final class ApplySignal extends AwaitForSignal {
      * creates the log and the apply thread lazily, so this call creates both.
      */
     public static void replaceIn(RaftServer.Division division) {
-        try {
-            Object state = RatisInternals.get(division, "state");
-            create(RatisInternals.get(state, "log"));
-            create(RatisInternals.get(state, "stateMachineUpdater"));
-            RatisInternals.set(updater(division), "awaitForSignal", new ApplySignal(division));
-        } catch (ReflectiveOperationException e) {
-            throw unsupported(e);
-        }
+        create(division, "log");
+        RatisInternals.set(
+                create(division, "stateMachineUpdater"), "awaitForSignal", new ApplySignal(division.getMemberId()));
     }
 
-    private static void create(Object memoized) {
-        Objects.requireNonNull(((Supplier<?>) memoized).get());
+    private static Object create(RaftServer.Division division, String memoized) {
+        return ((Supplier<?>) RatisInternals.get(RatisInternals.get(division, "state"), memoized)).get();
     }
 
     /** Makes the division's apply thread look for committed entries. */
     public static void wake(RaftServer.Division division) {
-        try {
-            RatisInternals.call(updater(division), "notifyUpdater");
-        } catch (ReflectiveOperationException e) {
-            throw unsupported(e);
-        }
-    }
-
-    private static Object updater(RaftServer.Division division) throws ReflectiveOperationException {
-        return Objects.requireNonNull(RatisInternals.call(
-                Objects.requireNonNull(RatisInternals.call(division, "getState")), "getStateMachineUpdater"));
-    }
-
-    private static IllegalStateException unsupported(ReflectiveOperationException e) {
-        return new IllegalStateException("this version of Ratis is not supported: its apply thread has changed", e);
+        RatisInternals.invoke(NOTIFY, create(division, "stateMachineUpdater"));
     }
 
     @Override
     public void signal() {
-        latch.signal();
+        pending.offer(true);
     }
 
     @Override
     public boolean await(long time, TimeUnit unit) throws InterruptedException {
-        return latch.await(Math.max(unit.toNanos(time), MAX_WAIT_NANOS));
+        return pending.poll(Math.max(unit.toNanos(time), MAX_WAIT_NANOS), TimeUnit.NANOSECONDS) != null;
     }
 }

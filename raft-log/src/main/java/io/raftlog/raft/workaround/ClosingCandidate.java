@@ -20,13 +20,12 @@ public final class ClosingCandidate {
     /**
      * Prevents further elections of a replica. Call this before closing the replica, because closing drops the
      * reference to the current election.
-     *
-     * @throws ReflectiveOperationException if this version of Ratis is not supported
      */
-    public static ClosingCandidate of(RaftServer.Division replica) throws ReflectiveOperationException {
+    public static ClosingCandidate of(RaftServer.Division replica) {
         synchronized (replica) {
             Object role = RatisInternals.get(replica, "role");
-            RatisInternals.call(role, "setLeaderElectionPause", true);
+            RatisInternals.invoke(
+                    RatisInternals.method(role.getClass(), "setLeaderElectionPause", boolean.class), role, true);
             Object election = ((AtomicReference<?>) RatisInternals.get(role, "leaderElection")).get();
             return new ClosingCandidate(election == null ? new Object() : RatisInternals.get(election, "server"));
         }

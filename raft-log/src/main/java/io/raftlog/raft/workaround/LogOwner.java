@@ -33,38 +33,34 @@ public interface LogOwner {
      * when it is first needed.
      */
     static void replaceLog(RaftServer.Division replica, Function<LogOwner, RaftLog> factory) {
-        try {
-            Object state = RatisInternals.get(replica, "state");
-            Method commit = RatisInternals.method(replica.getClass(), "submitUpdateCommitEvent");
-            Method truncate = RatisInternals.method(replica.getClass(), "notifyTruncatedLogEntry", LogEntryProto.class);
-            Method configure = RatisInternals.method(state.getClass(), "setRaftConf", LogEntryProto.class);
-            var owner = new LogOwner() {
-                @Override
-                public void flushed() {
-                    RatisInternals.invoke(commit, replica);
-                }
+        Object state = RatisInternals.get(replica, "state");
+        Method commit = RatisInternals.method(replica.getClass(), "submitUpdateCommitEvent");
+        Method truncate = RatisInternals.method(replica.getClass(), "notifyTruncatedLogEntry", LogEntryProto.class);
+        Method configure = RatisInternals.method(state.getClass(), "setRaftConf", LogEntryProto.class);
+        var owner = new LogOwner() {
+            @Override
+            public void flushed() {
+                RatisInternals.invoke(commit, replica);
+            }
 
-                @Override
-                public void truncated(LogEntryProto entry) {
-                    RatisInternals.invoke(truncate, replica, entry);
-                }
+            @Override
+            public void truncated(LogEntryProto entry) {
+                RatisInternals.invoke(truncate, replica, entry);
+            }
 
-                @Override
-                public void configure(LogEntryProto entry) {
-                    RatisInternals.invoke(configure, state, entry);
-                }
-            };
-            RatisInternals.set(state, "log", JavaUtils.memoize(() -> {
-                RaftLog log = factory.apply(owner);
-                try {
-                    log.open(log.getSnapshotIndex(), owner::configure);
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
-                return log;
-            }));
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("this version of Ratis is not supported: its log creation has changed", e);
-        }
+            @Override
+            public void configure(LogEntryProto entry) {
+                RatisInternals.invoke(configure, state, entry);
+            }
+        };
+        RatisInternals.set(state, "log", JavaUtils.memoize(() -> {
+            RaftLog log = factory.apply(owner);
+            try {
+                log.open(log.getSnapshotIndex(), owner::configure);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            return log;
+        }));
     }
 }

@@ -31,27 +31,23 @@ public final class ProposalPermits extends ResourceSemaphore {
      * leader.
      */
     public static void replaceIn(RaftServer.Division division) {
-        try {
-            Optional<Group> limits = limitsOf(division);
-            if (limits.isPresent()) {
-                List<ProposalPermits> wrapped = ((List<?>) RatisInternals.get(Group.class, limits.get(), SEMAPHORES))
-                        .stream()
-                                .map(each -> each instanceof ProposalPermits ours
-                                        ? ours
-                                        : new ProposalPermits((ResourceSemaphore) each))
-                                .toList();
-                RatisInternals.set(Group.class, limits.get(), SEMAPHORES, wrapped);
-            }
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(
-                    "this version of Ratis is not supported: its limits of pending requests have changed", e);
+        Optional<Group> limits = limitsOf(division);
+        if (limits.isPresent()) {
+            List<ProposalPermits> wrapped = ((List<?>) RatisInternals.get(Group.class, limits.get(), SEMAPHORES))
+                    .stream()
+                            .map(each -> each instanceof ProposalPermits ours
+                                    ? ours
+                                    : new ProposalPermits((ResourceSemaphore) each))
+                            .toList();
+            RatisInternals.set(Group.class, limits.get(), SEMAPHORES, wrapped);
         }
     }
 
     /** Returns the semaphores that limit the leader's pending requests, or empty if the replica is not the leader. */
-    static Optional<Group> limitsOf(RaftServer.Division division) throws ReflectiveOperationException {
-        if (!(RatisInternals.call(RatisInternals.get(division, "role"), "getLeaderState") instanceof Optional<?> leader)
-                || leader.isEmpty()) {
+    static Optional<Group> limitsOf(RaftServer.Division division) {
+        Object role = RatisInternals.get(division, "role");
+        var leader = (Optional<?>) RatisInternals.query(RatisInternals.method(role.getClass(), "getLeaderState"), role);
+        if (leader.isEmpty()) {
             return Optional.empty();
         }
         Object requests = RatisInternals.get(RatisInternals.get(leader.get(), "pendingRequests"), "pendingRequests");

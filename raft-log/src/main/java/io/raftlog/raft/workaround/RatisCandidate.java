@@ -1,8 +1,6 @@
 package io.raftlog.raft.workaround;
 
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
+import java.lang.reflect.Method;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -16,41 +14,17 @@ import org.apache.ratis.server.RaftServer;
  * <p>Thread-safe.
  */
 public final class RatisCandidate {
-    private static final String SERVER = "org.apache.ratis.server.impl.RaftServerImpl";
+    private static final Class<?> SERVER = RatisInternals.type("RaftServerImpl");
+    private static final Method IS_RUNNING = RatisInternals.method(SERVER, "isRunning");
+    private static final Method CHANGE_TO_CANDIDATE = RatisInternals.method(SERVER, "changeToCandidate", boolean.class);
 
-    private final MethodHandle hasStarted;
-    private final MethodHandle changeToCandidate;
-
-    private RatisCandidate(MethodHandle hasStarted, MethodHandle changeToCandidate) {
-        this.hasStarted = hasStarted;
-        this.changeToCandidate = changeToCandidate;
-    }
-
-    /**
-     * Looks up the Ratis internals.
-     *
-     * @throws IllegalStateException if this version of Ratis is not supported
-     */
-    public static RatisCandidate create() {
-        try {
-            Class<?> server = Class.forName(SERVER);
-            MethodHandles.Lookup lookup = MethodHandles.privateLookupIn(server, MethodHandles.lookup());
-            return new RatisCandidate(
-                    lookup.findVirtual(server, "isRunning", MethodType.methodType(boolean.class))
-                            .asType(MethodType.methodType(boolean.class, RaftServer.Division.class)),
-                    lookup.findVirtual(server, "changeToCandidate", MethodType.methodType(void.class, boolean.class))
-                            .asType(MethodType.methodType(void.class, RaftServer.Division.class, boolean.class)));
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(
-                    "this version of Ratis is not supported: its way of starting elections has changed", e);
-        }
-    }
+    private RatisCandidate() {}
 
     /**
      * Starts an election in a higher term without a pre-vote, for use when the leader is suspected to have failed.
      * Returns whether the election was started.
      */
-    public boolean startElection(RaftServer.Division division) {
+    public static boolean startElection(RaftServer.Division division) {
         synchronized (division) {
             return isRunningFollower(division) && hasVote(division) && change(division, true);
         }
@@ -61,21 +35,17 @@ public final class RatisCandidate {
      * whether it was started. The term increases only if the pre-vote succeeds. A removed follower whose timer has
      * expired closes itself instead.
      */
-    public boolean startElectionIfLeaderless(RaftServer.Division division) {
+    public static boolean startElectionIfLeaderless(RaftServer.Division division) {
         synchronized (division) {
-            boolean due = ElectionTimers.INSTANCE.overdueMs(division) >= 0
+            boolean due = ElectionTimers.overdueMs(division) >= 0
                     || (division.getInfo().getLeaderId() == null && hasVote(division));
             return due && isRunningFollower(division) && change(division, false);
         }
     }
 
-    private boolean isRunningFollower(RaftServer.Division division) {
-        try {
-            return (boolean) hasStarted.invokeExact(division)
-                    && division.getInfo().isFollower();
-        } catch (Throwable e) {
-            throw unchecked(e);
-        }
+    private static boolean isRunningFollower(RaftServer.Division division) {
+        return (boolean) RatisInternals.query(IS_RUNNING, division)
+                && division.getInfo().isFollower();
     }
 
     /**
@@ -86,23 +56,8 @@ public final class RatisCandidate {
                 .anyMatch(voter -> voter.getId().equals(division.getId()));
     }
 
-    private boolean change(RaftServer.Division division, boolean inHigherTerm) {
-        try {
-            changeToCandidate.invokeExact(division, inHigherTerm);
-            return true;
-        } catch (Throwable e) {
-            throw unchecked(e);
-        }
-    }
-
-    /**
-     * Converts a failure of a method handle to an unchecked exception. The invoked Ratis methods declare no checked
-     * exceptions.
-     */
-    private static RuntimeException unchecked(Throwable thrown) {
-        if (thrown instanceof Error error) {
-            throw error;
-        }
-        return thrown instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(thrown);
+    private static boolean change(RaftServer.Division division, boolean inHigherTerm) {
+        RatisInternals.invoke(CHANGE_TO_CANDIDATE, division, inHigherTerm);
+        return true;
     }
 }

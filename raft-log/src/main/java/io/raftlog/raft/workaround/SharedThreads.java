@@ -25,12 +25,7 @@ public final class SharedThreads extends AbstractExecutorService {
 
     /** Replaces the executor of a replica (a Ratis division) that is being opened. */
     public static void replaceIn(RaftServer.Division division, Executor threads) {
-        try {
-            RatisInternals.set(division, "serverExecutor", new SharedThreads(threads));
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(
-                    "this version of Ratis is not supported: its handling of appends has changed", e);
-        }
+        RatisInternals.set(division, "serverExecutor", new SharedThreads(threads));
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.Checkpoint;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
@@ -128,7 +129,7 @@ class GroupCheckpointsTest {
     }
 
     private void open() throws IOException {
-        var config = new RaftHost.Config(1, folder.resolve("raft"), member.address(), electionTimeout, NONE, policy);
+        var config = HostConfigs.of(1, folder.resolve("raft"), member.address(), electionTimeout, NONE, policy);
         var opened = RaftHost.start(config, group -> new Machine());
         host = opened;
         // Add the group again, because a replica that stopped before its first entry has no configuration.

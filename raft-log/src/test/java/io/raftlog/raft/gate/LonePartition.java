@@ -11,6 +11,7 @@ import io.raftlog.partition.FetchResult;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.GroupQuarantinedException;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
@@ -73,7 +74,7 @@ final class LonePartition implements AutoCloseable {
             throw new AssertionError(reason, cause);
         };
         var address = LoopbackMembers.alone().address();
-        var config = new RaftHost.Config(
+        var config = HostConfigs.of(
                 1, directory.resolve("raft"), address, Duration.ofMillis(100), failStop, NO_PERIODIC_CHECKPOINTS);
         var started = RaftHost.start(config, group -> open().machine());
         host = started;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.journal.Journal;
@@ -18,7 +19,7 @@ import org.apache.ratis.util.SizeInBytes;
 import org.junit.jupiter.api.Test;
 
 class EntrySizesTest {
-    private final RaftProperties properties = RaftSettings.of(new RaftHost.Config(
+    private final RaftProperties properties = RaftSettings.of(HostConfigs.of(
             1, Path.of("raft"), new NodeAddress("127.0.0.1", 1), Duration.ofSeconds(2), (reason, cause) -> {
                 throw new AssertionError(reason, cause);
             }));

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.RaftGroupHandle;
@@ -449,7 +450,7 @@ class RaftHostTest {
     private RaftHost start(RaftMember member, Duration electionTimeout, Function<UUID, ReplicatedStateMachine> machines)
             throws IOException {
         return RaftHost.start(
-                new RaftHost.Config(
+                HostConfigs.of(
                         member.nodeId(),
                         folder.resolve("node-" + member.nodeId()),
                         member.address(),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.RaftMember;
@@ -190,7 +191,7 @@ class LeaderlessGroupTest {
 
     private RaftHost start(RaftMember member) throws IOException {
         return RaftHost.start(
-                new RaftHost.Config(
+                HostConfigs.of(
                         member.nodeId(),
                         folder.resolve("node-" + member.nodeId()),
                         member.address(),

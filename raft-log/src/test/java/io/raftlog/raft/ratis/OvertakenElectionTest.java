@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.RaftMember;
@@ -59,7 +60,7 @@ class OvertakenElectionTest {
                 // The lock keeps the replica a candidate between the two calls. Its election would otherwise fail at
                 // once, because no other member responds.
                 synchronized (division) {
-                    return RatisCandidate.create().startElection(division) && failsToBecomeLeader(division);
+                    return RatisCandidate.startElection(division) && failsToBecomeLeader(division);
                 }
             });
 
@@ -112,7 +113,7 @@ class OvertakenElectionTest {
                 synchronized (division) {
                     stepDown(division);
                     lastIndex = opened.join().lastIndex();
-                    assertThat(RatisCandidate.create().startElection(division)).isTrue();
+                    assertThat(RatisCandidate.startElection(division)).isTrue();
                     election = await().atMost(DEADLINE)
                             .until(OvertakenElectionTest::threadStartingALeader, Optional::isPresent)
                             .orElseThrow();
@@ -182,7 +183,7 @@ class OvertakenElectionTest {
 
     private RaftHost start(RaftMember member) throws IOException {
         return RaftHost.start(
-                new RaftHost.Config(
+                HostConfigs.of(
                         member.nodeId(),
                         folder,
                         member.address(),

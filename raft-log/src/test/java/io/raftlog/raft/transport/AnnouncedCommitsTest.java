@@ -4,6 +4,7 @@ import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.RaftMember;
@@ -70,7 +71,7 @@ class AnnouncedCommitsTest {
 
     private RaftHost start(RaftMember member) throws IOException {
         return RaftHost.start(
-                new RaftHost.Config(
+                HostConfigs.of(
                         member.nodeId(),
                         folder.resolve("node-" + member.nodeId()),
                         member.address(),

@@ -2,7 +2,9 @@ package io.raftlog.raft.transport;
 
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.DirectoryEpoch;
 import io.raftlog.raft.GroupActivity;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.PeerSecurity;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
@@ -49,12 +51,12 @@ final class FakeServer {
     /** The id of this server. */
     static final RaftPeerId ID = RaftPeerId.valueOf("n2");
 
-    static final ClusterNodes CLUSTER = ClusterNodes.any("test");
+    static final ClusterNodes CLUSTER = new HostConfigs.AnyNode("test");
 
     /** The handshake of {@link #LEADER}. */
     static final PeerTls PLAIN = new PeerTls("test", PeerSecurity.NONE);
 
-    static final Handshake CALLER = new Handshake("test", 1, 0);
+    static final Handshake CALLER = new Handshake("test", 1, 0, DirectoryEpoch.NONE);
 
     private FakeServer() {}
 
@@ -135,6 +137,11 @@ final class FakeServer {
     }
 
     private static final class AnyEntries extends BaseStateMachine implements AppendValidator {
+        @Override
+        public boolean isSavingVote() {
+            return false;
+        }
+
         @Override
         public void validate(AppendEntriesRequestProto request) {}
     }

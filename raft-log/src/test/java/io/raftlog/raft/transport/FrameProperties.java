@@ -19,6 +19,7 @@ import net.jqwik.api.constraints.ByteRange;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 
 class FrameProperties {
     @Property
@@ -52,7 +53,8 @@ class FrameProperties {
         byte[] written = bytesOf(new Frame(kind, 7, new Frame.Payload.Bytes(ByteString.copyFrom(payload))));
         byte[] rest = Arrays.copyOf(written, cut % written.length);
 
-        assertThatThrownBy(() -> Frame.readFrom(in(rest))).isInstanceOf(EOFException.class);
+        assertThatThrownBy(() -> Frame.readFrom(in(rest), Frame.Memory.UNLIMITED))
+                .isInstanceOf(EOFException.class);
     }
 
     @Property
@@ -69,7 +71,7 @@ class FrameProperties {
             @ForAll @IntRange(min = Frame.MAX_BYTES + 1) int length) {
         byte[] bytes = ByteBuffer.allocate(16).putInt(length).array();
 
-        assertThatThrownBy(() -> Frame.readFrom(in(bytes)))
+        assertThatThrownBy(() -> Frame.readFrom(in(bytes), Frame.Memory.UNLIMITED))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(String.valueOf(length));
     }
@@ -91,7 +93,7 @@ class FrameProperties {
             }
         });
 
-        assertThatThrownBy(() -> Frame.readFrom(in)).isInstanceOf(EOFException.class);
+        assertThatThrownBy(() -> Frame.readFrom(in, Frame.Memory.UNLIMITED)).isInstanceOf(EOFException.class);
         assertThat(largestRead).hasValueLessThanOrEqualTo(256 << 10);
     }
 
@@ -107,7 +109,7 @@ class FrameProperties {
     private static byte[] bytesOf(Frame frame) {
         var out = new ByteArrayOutputStream();
         try {
-            var buffer = Frame.buffer(out, 64);
+            var buffer = CodedOutputStream.newInstance(out, 64);
             frame.writeTo(buffer);
             buffer.flush();
         } catch (IOException e) {
@@ -118,7 +120,7 @@ class FrameProperties {
 
     private static Frame read(byte[] bytes) {
         try {
-            return Frame.readFrom(in(bytes));
+            return Frame.readFrom(in(bytes), Frame.Memory.UNLIMITED);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -131,8 +131,8 @@ class PeerConnectionTest {
                     var in = new DataInputStream(socket.getInputStream())) {
                 Preamble.check(in);
                 for (FrameKind kind : List.of(FrameKind.UNKNOWN, FrameKind.REPLY)) {
-                    Frame call = Frame.readFrom(in);
-                    CodedOutputStream out = Frame.buffer(socket.getOutputStream(), 64);
+                    Frame call = Frame.readFrom(in, Frame.Memory.UNLIMITED);
+                    CodedOutputStream out = CodedOutputStream.newInstance(socket.getOutputStream(), 64);
                     new Frame(kind, call.call(), call.payload()).writeTo(out);
                     out.flush();
                 }

@@ -13,6 +13,7 @@ import com.google.protobuf.StringValue;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.Value;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.raft.DirectoryEpoch;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteFailureException;
@@ -206,7 +207,8 @@ class PeerMethodsTest {
             // Raft's connection must still be in use: the two later connections must not have replaced it.
             CompletableFuture.runAsync(() -> local.propose(peer, ByteString.EMPTY));
             var raftFrames = new DataInputStream(connections.get(0).getInputStream());
-            assertThat(Frame.readFrom(raftFrames).kind()).isEqualTo(FrameKind.PROPOSE);
+            assertThat(Frame.readFrom(raftFrames, Frame.Memory.UNLIMITED).kind())
+                    .isEqualTo(FrameKind.PROPOSE);
         } finally {
             for (Socket connection : connections) {
                 connection.close();
@@ -220,11 +222,14 @@ class PeerMethodsTest {
         connections.add(connection);
         var in = new DataInputStream(connection.getInputStream());
         Preamble.check(in);
-        Frame frame = Frame.readFrom(in);
+        Frame frame = Frame.readFrom(in, Frame.Memory.UNLIMITED);
         if (frame.kind() == FrameKind.IDENTIFY) {
             new FrameSocket(connection, connection, OptionalInt.empty(), null)
-                    .write(new Frame(FrameKind.REPLY, frame.call(), new Handshake("test", 2, 0).toPayload()));
-            frame = Frame.readFrom(in);
+                    .write(new Frame(
+                            FrameKind.REPLY,
+                            frame.call(),
+                            new Handshake("test", 2, 0, DirectoryEpoch.NONE).toPayload()));
+            frame = Frame.readFrom(in, Frame.Memory.UNLIMITED);
         }
         return frame.kind();
     }

@@ -11,8 +11,11 @@ import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool.Slot;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.DirectoryEpoch;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.PeerSecurity;
+import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
 import io.raftlog.tier.Slow;
@@ -331,7 +334,8 @@ class PeerTlsTest {
             Preamble.write(socket.getOutputStream());
             socket.getInputStream().skipNBytes(1);
             var frames = new FrameSocket(socket, socket, OptionalInt.empty(), null);
-            frames.write(new Frame(FrameKind.IDENTIFY, 1, new Handshake("test", claimedId, 0).toPayload()));
+            frames.write(new Frame(
+                    FrameKind.IDENTIFY, 1, new Handshake("test", claimedId, 0, DirectoryEpoch.NONE).toPayload()));
             return frames.read();
         }
     }
@@ -366,11 +370,17 @@ class PeerTlsTest {
             this.id = id;
             this.keys = keys;
             this.requiresTls = requiresTls;
-            var config = new RaftHost.Config(
-                    id, folder.resolve("raft-" + id), new NodeAddress("127.0.0.1", 0), TIMEOUT, (reason, cause) -> {
+            var config = HostConfigs.of(
+                    id,
+                    folder.resolve("raft-" + id),
+                    new NodeAddress("127.0.0.1", 0),
+                    TIMEOUT,
+                    (reason, cause) -> {
                         throw new AssertionError(reason, cause);
-                    });
-            RaftHost host = RaftHost.start(config.with(this), group -> {
+                    },
+                    RaftLogPolicy.DEFAULT,
+                    this);
+            RaftHost host = RaftHost.start(config, group -> {
                 throw new AssertionError(group);
             });
             opened.add(host);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.model.PeerRoutes;
+import io.raftlog.raft.DirectoryEpoch;
 import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
@@ -145,9 +146,11 @@ class PeerTransportTest {
         var in = new DataInputStream(connection.getInputStream());
         var writer = new FrameWriter(connection.getOutputStream(), failure -> {});
         Preamble.check(in);
-        for (Frame.Payload reply :
-                List.of(new Handshake("test", 2, 0).toPayload(), new Frame.Payload.Bytes(ByteString.EMPTY))) {
-            writer.write(new Frame(FrameKind.REPLY, Frame.readFrom(in).call(), reply));
+        for (Frame.Payload reply : List.of(
+                new Handshake("test", 2, 0, DirectoryEpoch.NONE).toPayload(),
+                new Frame.Payload.Bytes(ByteString.EMPTY))) {
+            writer.write(new Frame(
+                    FrameKind.REPLY, Frame.readFrom(in, Frame.Memory.UNLIMITED).call(), reply));
         }
     }
 

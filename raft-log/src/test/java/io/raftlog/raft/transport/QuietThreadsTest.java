@@ -5,12 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.host.RaftHost;
-import io.raftlog.raft.workaround.LatchedSignal;
+import io.raftlog.raft.workaround.ApplySignal;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -152,7 +153,7 @@ class QuietThreadsTest {
         List<RaftMember> members = startGroup(NEVER);
 
         await().atMost(DEADLINE)
-                .until(() -> threadsIn(LatchedSignal.class, "await")
+                .until(() -> threadsIn(ApplySignal.class, "await")
                                 .filter(thread -> thread.getThreadName().endsWith("StateMachineUpdater"))
                                 .count()
                         == members.size());
@@ -254,7 +255,7 @@ class QuietThreadsTest {
 
     private RaftHost start(RaftMember member, Duration electionTimeout) throws IOException {
         return RaftHost.start(
-                new RaftHost.Config(
+                HostConfigs.of(
                         member.nodeId(),
                         folder.resolve("node-" + member.nodeId()),
                         member.address(),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.PlainLogMachine;
 import io.raftlog.raft.RaftGroupHandle;
@@ -87,7 +88,7 @@ class SharedSenderTest {
 
     /** A read times out with the heartbeat interval, so that interval is longer than the test. */
     private RaftHost start(RaftMember member, Path folder) throws IOException {
-        var config = new RaftHost.Config(
+        var config = HostConfigs.of(
                 member.nodeId(),
                 folder.resolve("node-" + member.nodeId()),
                 member.address(),

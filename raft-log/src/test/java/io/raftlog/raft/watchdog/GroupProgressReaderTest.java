@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.GroupActivity;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
@@ -40,10 +41,9 @@ class GroupProgressReaderTest {
     void openGroup() throws IOException {
         alone = LoopbackMembers.alone();
         host = RaftHost.start(
-                new RaftHost.Config(
-                        alone.nodeId(), folder, alone.address(), Duration.ofMinutes(10), (reason, cause) -> {
-                            throw new AssertionError(reason, cause);
-                        }),
+                HostConfigs.of(alone.nodeId(), folder, alone.address(), Duration.ofMinutes(10), (reason, cause) -> {
+                    throw new AssertionError(reason, cause);
+                }),
                 group -> (position, command) -> {
                     applying.complete(null);
                     mayApply.join();

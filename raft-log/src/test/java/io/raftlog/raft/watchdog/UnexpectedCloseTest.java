@@ -3,6 +3,7 @@ package io.raftlog.raft.watchdog;
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicatedStateMachine;
@@ -120,7 +121,7 @@ class UnexpectedCloseTest {
 
     private RaftHost start(RaftMember member, ReplicatedStateMachine machine) throws IOException {
         return RaftHost.start(
-                new RaftHost.Config(member.nodeId(), folder, member.address(), Duration.ofMillis(500), this::halt),
+                HostConfigs.of(member.nodeId(), folder, member.address(), Duration.ofMillis(500), this::halt),
                 groupId -> machine);
     }
 

@@ -3,6 +3,7 @@ package io.raftlog.raft.workaround;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.RaftMember;
@@ -33,7 +34,7 @@ class ProposalPermitsTest {
     @Test
     void aProposalThatIsAppliedWhileItsLeaderStepsDownIsCompleted() throws Exception {
         List<RaftMember> alone = LoopbackMembers.of(1);
-        var config = new RaftHost.Config(1, folder, alone.get(0).address(), Duration.ofSeconds(1), (reason, cause) -> {
+        var config = HostConfigs.of(1, folder, alone.get(0).address(), Duration.ofSeconds(1), (reason, cause) -> {
             throw new AssertionError(reason, cause);
         });
         try (var host = RaftHost.start(config, id -> new ClosingMachine())) {
@@ -61,7 +62,7 @@ class ProposalPermitsTest {
                     ProposalPermits.limitsOf(group.join().division())
                             .orElseThrow()
                             .close();
-                } catch (IOException | ReflectiveOperationException e) {
+                } catch (IOException e) {
                     throw new AssertionError(e);
                 }
             }

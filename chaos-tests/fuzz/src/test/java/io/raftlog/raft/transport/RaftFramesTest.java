@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.fault.hostile.Bytes;
 import io.raftlog.fault.hostile.RaftFrames;
+import io.raftlog.raft.DirectoryEpoch;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -25,11 +26,11 @@ class RaftFramesTest {
         var in = new DataInputStream(new ByteArrayInputStream(forged));
 
         Preamble.check(in);
-        Frame handshake = Frame.readFrom(in);
-        Frame frame = Frame.readFrom(in);
+        Frame handshake = Frame.readFrom(in, Frame.Memory.UNLIMITED);
+        Frame frame = Frame.readFrom(in, Frame.Memory.UNLIMITED);
 
         assertThat(handshake.kind()).isEqualTo(FrameKind.IDENTIFY);
-        assertThat(Handshake.read(handshake.bytes())).isEqualTo(new Handshake("c", 2, 0));
+        assertThat(Handshake.read(handshake.bytes())).isEqualTo(new Handshake("c", 2, 0, DirectoryEpoch.NONE));
         assertThat(frame.kind()).isEqualTo(FrameKind.APPEND);
         var append = AppendEntriesRequestProto.parseFrom(frame.bytes());
         RaftMessages.checkEnvelope(append.getServerRequest(), 2, 1);

@@ -1,6 +1,7 @@
 package io.raftlog.raft.transport;
 
 import io.raftlog.model.NodeAddress;
+import io.raftlog.raft.DirectoryEpoch;
 import io.raftlog.raft.PeerSecurity;
 import java.io.Closeable;
 import java.io.IOException;
@@ -28,7 +29,7 @@ public final class RawPeer implements Closeable {
 
     /** Claims to be a node of the cluster. */
     public void identify(String clusterId, int nodeId, Duration timeout) throws IOException {
-        call(FrameKind.IDENTIFY, new Handshake(clusterId, nodeId, 0).toPayload(), timeout);
+        call(FrameKind.IDENTIFY, new Handshake(clusterId, nodeId, 0, DirectoryEpoch.NONE).toPayload(), timeout);
     }
 
     /** Sends a frame and waits for the next one, which may report a failure. */

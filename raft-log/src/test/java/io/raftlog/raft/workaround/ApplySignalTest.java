@@ -10,16 +10,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-class LatchedSignalTest {
-    private static final long LONG_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(1);
-
-    private final LatchedSignal signal = new LatchedSignal();
+class ApplySignalTest {
+    private final ApplySignal signal = new ApplySignal("test");
 
     @Test
     void aSignalBeforeTheWaitEndsIt() throws InterruptedException {
         signal.signal();
 
-        assertThat(signal.await(LONG_TIMEOUT_NANOS)).isTrue();
+        assertThat(signal.await(1, TimeUnit.DAYS)).isTrue();
     }
 
     @Test
@@ -27,8 +25,9 @@ class LatchedSignalTest {
         signal.signal();
         signal.signal();
 
-        assertThat(signal.await(LONG_TIMEOUT_NANOS)).isTrue();
-        assertThat(signal.await(1)).isFalse();
+        assertThat(signal.await(1, TimeUnit.DAYS)).isTrue();
+        // The helper returns only once a thread waits.
+        startWaiter(new CompletableFuture<>()).interrupt();
     }
 
     @Test
@@ -54,7 +53,7 @@ class LatchedSignalTest {
     private Thread startWaiter(CompletableFuture<Boolean> woken) {
         Thread waiter = new Thread(() -> {
             try {
-                woken.complete(signal.await(LONG_TIMEOUT_NANOS));
+                woken.complete(signal.await(1, TimeUnit.DAYS));
             } catch (InterruptedException e) {
                 woken.completeExceptionally(e);
             }
