@@ -28,6 +28,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.partition.ProposalRounds;
 import io.raftlog.raft.FailStop;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -126,7 +127,10 @@ record Storage(
     }
 
     private static ProposalRounds proposalRounds(NodeContext node) {
-        var load = new CpuLoad(node.threads().requests());
+        var load = new CpuLoad(
+                ManagementFactory.getOperatingSystemMXBean(),
+                System::nanoTime,
+                node.threads().requests());
         return new ProposalRounds(
                 load::isSaturated,
                 System::nanoTime,

@@ -1,10 +1,10 @@
 package io.raftlog.broker.runtime;
 
-import com.sun.management.OperatingSystemMXBean;
-import java.lang.management.ManagementFactory;
+import java.lang.management.OperatingSystemMXBean;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * Tells whether the CPUs of this machine or container are saturated, with this process as one of the causes. The load is sampled only on demand, so an idle node reads
@@ -20,18 +20,23 @@ public final class CpuLoad {
     private static final long SAMPLE_INTERVAL_NANOS = Duration.ofMillis(250).toNanos();
 
     private final Executor executor;
-    private final AtomicLong sampledNanos = new AtomicLong(System.nanoTime());
+    private final OperatingSystemMXBean system;
+    private final LongSupplier nanoTime;
+    private final AtomicLong sampledNanos;
     private volatile boolean saturated;
 
     /** @param executor takes the samples */
-    public CpuLoad(Executor executor) {
+    public CpuLoad(OperatingSystemMXBean system, LongSupplier nanoTime, Executor executor) {
+        this.system = system;
+        this.nanoTime = nanoTime;
+        this.sampledNanos = new AtomicLong(nanoTime.getAsLong());
         this.executor = executor;
     }
 
     /** Returns the result of the last sample without blocking; false if the JVM does not know the load. */
     public boolean isSaturated() {
         long last = sampledNanos.get();
-        long now = System.nanoTime();
+        long now = nanoTime.getAsLong();
         if (now - last >= SAMPLE_INTERVAL_NANOS && sampledNanos.compareAndSet(last, now)) {
             executor.execute(this::sample);
         }
@@ -39,10 +44,10 @@ public final class CpuLoad {
     }
 
     private void sample() {
-        if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
+        if (system instanceof com.sun.management.OperatingSystemMXBean loads) {
             // Each call covers the time since the previous one, so both are always made.
-            double own = system.getProcessCpuLoad();
-            saturated = system.getCpuLoad() >= SATURATED && own >= MIN_OWN_LOAD;
+            double own = loads.getProcessCpuLoad();
+            saturated = loads.getCpuLoad() >= SATURATED && own >= MIN_OWN_LOAD;
         }
     }
 }
