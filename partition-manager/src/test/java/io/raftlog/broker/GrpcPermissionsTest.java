@@ -352,6 +352,7 @@ class GrpcPermissionsTest {
         Path log = NodeConfig.of(cluster.settings(1)).dataDirectory().resolve("audit.log");
         TestCluster.eventually()
                 .untilAsserted(() -> assertThat(Files.readString(log))
+                        .containsPattern("allowed.*CommitOffsets.*group:audited")
                         .containsPattern("allowed.*ResetOffsets.*group:audited")
                         .containsPattern("allowed.*UndoReset.*group:audited"));
     }

@@ -35,6 +35,9 @@ public final class AuditLog implements Audit, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
 
     static final Duration WINDOW = Duration.ofMinutes(1);
+    /** A consumer without a member commits for ever, and its commits look like resets. So their count is written less often. */
+    static final Duration COMMIT_WINDOW = Duration.ofHours(1);
+
     static final int MAX_REFUSALS_PER_SOURCE = 100;
     /** Any user can make its logins distinct, with client ids. */
     static final int MAX_LOGINS_PER_SOURCE = 400;
@@ -97,11 +100,15 @@ public final class AuditLog implements Audit, AutoCloseable {
     /** The events of this window, with the number of repetitions that no line has yet. */
     private final Map<Event, Long> repetitions = new LinkedHashMap<>();
 
+    /** The offset resets among {@link #repetitions}, with their repetitions in earlier windows that no line has yet. */
+    private final Map<Event, Long> resets = new HashMap<>();
+
     private final Map<Source, Integer> linesBySource = new HashMap<>();
     private final Map<Result, Long> totals = new EnumMap<>(Result.class);
     private final TokenBuckets<String> changeBytes;
     private List<Line> waiting = new ArrayList<>();
     private Instant windowStart = Instant.EPOCH;
+    private Instant commitWindowStart;
     private int refusalsInWindow;
     private long lost;
     private long lostAndReported;
@@ -114,6 +121,7 @@ public final class AuditLog implements Audit, AutoCloseable {
         this.changeBytes = new TokenBuckets<>(CHANGE_BURST_BYTES, CHANGE_BYTES_PER_SECOND, nanoTime);
         this.nodeId = nodeId;
         this.clock = clock;
+        this.commitWindowStart = clock.instant();
         this.sink = sink;
     }
 
@@ -161,6 +169,8 @@ public final class AuditLog implements Audit, AutoCloseable {
                     return false;
                 }
                 enqueue(line, repetitions.size() < MAX_EVENTS);
+            } else if (!action.isChange()) {
+                resets.putIfAbsent(event, 0L);
             }
             totals.merge(result, 1L, Long::sum);
         }
@@ -316,12 +326,23 @@ public final class AuditLog implements Audit, AutoCloseable {
         waiting = new ArrayList<>();
         Instant now = clock.instant();
         if (closing || Duration.between(windowStart, now).abs().compareTo(WINDOW) >= 0) {
+            boolean endsCommits =
+                    closing || Duration.between(commitWindowStart, now).abs().compareTo(COMMIT_WINDOW) >= 0;
             repetitions.forEach((event, count) -> {
-                if (count > 0) {
-                    lines.add(new Line(now, event, count));
+                Long earlier = resets.remove(event);
+                long total = count + (earlier == null ? 0 : earlier);
+                boolean continues = earlier != null && count > 0;
+                if (continues) {
+                    resets.put(event, endsCommits ? 0 : total);
+                }
+                if (total > 0 && (endsCommits || !continues)) {
+                    lines.add(new Line(now, event, total));
                 }
             });
             repetitions.clear();
+            resets.keySet().forEach(event -> repetitions.put(event, 0L));
+            windowStart = now;
+            commitWindowStart = endsCommits ? now : commitWindowStart;
             linesBySource.clear();
             refusalsInWindow = 0;
         }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.broker.access.AuditLog.Result;
+import io.raftlog.model.Acl.Operation;
+import io.raftlog.model.Acl.ResourceType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -46,6 +48,28 @@ class AuditLogTest {
         now = now.plus(AuditLog.WINDOW);
         log.write();
         assertThat(lines).hasSize(2).last().asString().endsWith("\"wrong password\",\"count\":4}");
+    }
+
+    @Test
+    void aConsumerWithoutAMemberGetsALineAnHourButEachResetGetsItsOwn() {
+        Action commit = Action.of(Operation.READ, ResourceType.GROUP, "billing");
+        int commits = 2 * 60 * 12;
+        for (int i = 0; i < commits; i++) {
+            log.admitChange(STRANGER.withClientId("consumer"), false, "OffsetCommit", Result.ALLOWED, commit, "");
+            if (i % 120 == 0) {
+                log.admitChange(STRANGER.withClientId("tool"), false, "OffsetCommit", Result.ALLOWED, commit, "");
+            }
+            now = now.plusSeconds(5);
+            log.write();
+        }
+        log.close();
+
+        assertThat(lines).filteredOn(line -> line.contains("\"tool\"")).hasSize(12);
+        assertThat(lines).filteredOn(line -> line.contains("\"consumer\"")).hasSize(3);
+        assertThat(lines.stream()
+                        .mapToInt(line -> Integer.parseInt(COUNT.matcher(line).replaceAll("$1")))
+                        .sum())
+                .isEqualTo(commits + 12);
     }
 
     @Test

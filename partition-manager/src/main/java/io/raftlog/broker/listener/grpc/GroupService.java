@@ -121,7 +121,8 @@ final class GroupService {
 
     private static List<Permission> commitPermissions(CommitOffsetsRequest request) {
         List<Permission> permissions = new ArrayList<>();
-        permissions.add(READ.group(request.getGroupId()));
+        permissions.add(
+                resetPermission(request.getGroupId(), request.getMemberId().isEmpty()));
         request.getOffsetsList().stream()
                 .map(offset -> Protos.partitionId(offset.getPartition()).topicId())
                 .distinct()
