@@ -113,7 +113,7 @@ public final class TopicConfigs {
                     atLeast(4),
                     ConfigDef.Importance.LOW,
                     "A segment is closed before one of its indexes can grow beyond this size. They take up to 12 bytes"
-                            + " for 4 KiB of records.")
+                            + " for 4 KiB of records. No segment is closed below 1 MiB for this reason.")
             .define(
                     TopicConfig.DELETE_RETENTION_MS_CONFIG,
                     ConfigDef.Type.LONG,

@@ -16,9 +16,9 @@ public record LogSettings(int segmentBytes, int indexIntervalBytes, FileCache fi
     /** The index interval of every topic, which is Kafka's default. */
     public static final int INDEX_INTERVAL_BYTES = 4 << 10;
 
-    /** The size of the largest segment whose sparse indexes each fit into {@code indexBytes}. */
+    /** The size of the largest segment whose sparse indexes each fit into {@code indexBytes}; at least 1 MiB. */
     public static long maxSegmentBytes(int indexBytes) {
-        return (long) Math.max(1, indexBytes / TimeIndex.ENTRY_BYTES) * INDEX_INTERVAL_BYTES;
+        return Math.max(1 << 20, (long) (indexBytes / TimeIndex.ENTRY_BYTES) * INDEX_INTERVAL_BYTES);
     }
     /** Creates settings for a log that keeps all its files open, and all index entries. */
     public LogSettings(int segmentBytes, int indexIntervalBytes) {

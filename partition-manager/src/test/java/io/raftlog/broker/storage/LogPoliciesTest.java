@@ -68,9 +68,11 @@ class LogPoliciesTest {
 
     @Test
     void aSmallIndexLimitsTheSegment() {
-        assertThat(policy(topic(Map.of("segment.index.bytes", "1200")), Map.of())
+        assertThat(policy(topic(Map.of("segment.index.bytes", "12000")), Map.of())
                         .segmentBytes())
-                .isEqualTo(100 * 4096);
+                .isEqualTo(1_000 * 4096);
+        assertThat(policy(topic(Map.of("segment.index.bytes", "4")), Map.of()).segmentBytes())
+                .isEqualTo(1 << 20);
     }
 
     private static LogPolicy policy(RegisteredTopic topic, Map<String, String> nodeDefaults) {
