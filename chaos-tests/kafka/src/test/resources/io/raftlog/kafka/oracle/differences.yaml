@@ -233,6 +233,8 @@
   kafka: applies them
   raftlog: accepts their defaults and any shorter delay. Other values get `INVALID_CONFIG`; MirrorMaker leaves them out with `config.properties.exclude`
   reason: the files are handled differently, and a response cannot carry a warning
+  matches:
+    - {api: CreateTopics|AlterConfigs|IncrementalAlterConfigs, request: 'name=\W?(preallocate|index.interval.bytes|file.delete.delay.ms)', field: '.*\.errorCode', raftlog: INVALID_CONFIG, diverges: true}
 
 - subject: "`segment.bytes`"
   kafka: is 1 GiB by default, and at most 2 GiB
