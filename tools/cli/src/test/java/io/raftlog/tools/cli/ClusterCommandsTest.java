@@ -135,6 +135,8 @@ class ClusterCommandsTest {
                     .isZero();
             assertThat(machine.stdout()).contains("node " + ids.get(i) + " of");
         }
+        assertThat(stdoutOf("node", "add", "rl7.invalid")).contains("node.id=5\n");
+        assertThat(stdoutOf("node", "add", "rl6.invalid")).contains("node.id=3\n");
     }
 
     @Test
