@@ -63,7 +63,8 @@ class UnreadyNodeTest {
 
             nodes.start();
             eventually().until(() -> !heartbeatOf(port, 3).getDeclinesLeadership());
-            assertThat(httpStatus(unready, "/health/ready")).isEqualTo(200);
+            // The health check also waits until the node's replicas have caught up, which the heartbeat does not.
+            eventually().until(() -> httpStatus(unready, "/health/ready") == 200);
             eventually().until(() -> nodes.leaderOf(preferring) == 3);
         }
     }
