@@ -11,7 +11,7 @@ final class JournalMutants {
     private static final String JOURNAL = "io.raftlog.raft.journal.";
     private static final String DISK = "io.raftlog.log.disk.";
     private static final String LOST = "flushed entries after the power cut|entries of one history|had been durable"
-            + "|has a damaged entry that was durable|but the durable mark has record";
+            + "|has a damaged entry that was durable|but the durable mark (has record|records entry)";
 
     static final List<Mutant> ALL = List.of(
             new Mutant(

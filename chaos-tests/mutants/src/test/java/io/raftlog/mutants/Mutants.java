@@ -97,14 +97,14 @@ final class Mutants {
                             PARTITION + "SeededReplicaTest",
                             "aWipedReplicaIsSeededWithEverySequence",
                             REPLICATED,
-                            "producers \\{\\}")),
+                            "producers \\[]")),
             new Mutant(
                     "M5-restart",
                     "a replica that starts with a checkpoint does not know the sequences of producers",
                     List.of(in(PARTITION + "OpenFiles", "open")
                             .calls(PARTITION + "CheckpointFile", "read")
                             .becomes(PARTITION + "PartitionBugs#readWithoutProducers")),
-                    crashes("producers \\{"),
+                    crashes("producers \\["),
                     simulation("no duplicates|state of node|is unknown at")),
             new Mutant(
                     "M6",
