@@ -17,6 +17,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,8 +38,6 @@ public final class AuditLog implements Audit, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
 
     static final Duration WINDOW = Duration.ofMinutes(1);
-    /** A consumer without a member commits for ever, and its commits look like resets. So their count is written less often. */
-    static final Duration COMMIT_WINDOW = Duration.ofHours(1);
 
     static final int MAX_REFUSALS_PER_SOURCE = 100;
     /** Any user can make its logins distinct, with client ids. */
@@ -100,15 +101,12 @@ public final class AuditLog implements Audit, AutoCloseable {
     /** The events of this window, with the number of repetitions that no line has yet. */
     private final Map<Event, Long> repetitions = new LinkedHashMap<>();
 
-    /** The offset resets among {@link #repetitions}, with their repetitions in earlier windows that no line has yet. */
-    private final Map<Event, Long> resets = new HashMap<>();
-
+    private final RepeatedCommits commits = new RepeatedCommits();
     private final Map<Source, Integer> linesBySource = new HashMap<>();
     private final Map<Result, Long> totals = new EnumMap<>(Result.class);
     private final TokenBuckets<String> changeBytes;
     private List<Line> waiting = new ArrayList<>();
     private Instant windowStart = Instant.EPOCH;
-    private Instant commitWindowStart;
     private int refusalsInWindow;
     private long lost;
     private long lostAndReported;
@@ -121,7 +119,6 @@ public final class AuditLog implements Audit, AutoCloseable {
         this.changeBytes = new TokenBuckets<>(CHANGE_BURST_BYTES, CHANGE_BYTES_PER_SECOND, nanoTime);
         this.nodeId = nodeId;
         this.clock = clock;
-        this.commitWindowStart = clock.instant();
         this.sink = sink;
     }
 
@@ -161,16 +158,24 @@ public final class AuditLog implements Audit, AutoCloseable {
     boolean admitChange(Caller caller, boolean exempt, String request, Result result, Action action, String rule) {
         Event event = event(caller, result, true, details(request, action, rule));
         synchronized (this) {
-            if (!countRepetition(event, 1)) {
-                var line = new Line(clock.instant(), event, 1);
+            Instant now = clock.instant();
+            Optional<UUID> committer = action.isChange()
+                    ? Optional.empty()
+                    : Optional.of(RepeatedCommits.key(format(new Line(Instant.EPOCH, event, 0))));
+            OptionalLong due = committer.isPresent()
+                    ? commits.repeat(committer.get(), now)
+                    : countRepetition(event, 1) ? OptionalLong.of(0) : OptionalLong.empty();
+            if (due.isEmpty()) {
+                var line = new Line(now, event, 1);
                 if (!exempt
                         && !changeBytes.tryAcquire(
                                 sourceOf(caller), format(line).getBytes(UTF_8).length)) {
                     return false;
                 }
-                enqueue(line, repetitions.size() < MAX_EVENTS);
-            } else if (!action.isChange()) {
-                resets.putIfAbsent(event, 0L);
+                committer.ifPresent(key -> commits.add(key, caller.principal(), now));
+                enqueue(line, committer.isEmpty() && repetitions.size() < MAX_EVENTS);
+            } else if (due.getAsLong() > 0) {
+                enqueue(new Line(now, event, due.getAsLong()), /* fitsWindow= */ false);
             }
             totals.merge(result, 1L, Long::sum);
         }
@@ -269,7 +274,7 @@ public final class AuditLog implements Audit, AutoCloseable {
 
     private void enqueue(Line line, boolean fitsWindow) {
         if (fitsWindow) {
-            windowStart = repetitions.isEmpty() ? line.time() : windowStart;
+            windowStart = repetitions.isEmpty() && commits.isEmpty() ? line.time() : windowStart;
             repetitions.put(line.event(), 0L);
         }
         waiting.add(line);
@@ -282,7 +287,9 @@ public final class AuditLog implements Audit, AutoCloseable {
     public Duration write() {
         write(/* closing= */ false);
         synchronized (this) {
-            return repetitions.isEmpty() && waiting.isEmpty() && lost == lostAndReported ? IDLE : WRITE_INTERVAL;
+            return repetitions.isEmpty() && commits.isEmpty() && waiting.isEmpty() && lost == lostAndReported
+                    ? IDLE
+                    : WRITE_INTERVAL;
         }
     }
 
@@ -326,23 +333,18 @@ public final class AuditLog implements Audit, AutoCloseable {
         waiting = new ArrayList<>();
         Instant now = clock.instant();
         if (closing || Duration.between(windowStart, now).abs().compareTo(WINDOW) >= 0) {
-            boolean endsCommits =
-                    closing || Duration.between(commitWindowStart, now).abs().compareTo(COMMIT_WINDOW) >= 0;
             repetitions.forEach((event, count) -> {
-                Long earlier = resets.remove(event);
-                long total = count + (earlier == null ? 0 : earlier);
-                boolean continues = earlier != null && count > 0;
-                if (continues) {
-                    resets.put(event, endsCommits ? 0 : total);
-                }
-                if (total > 0 && (endsCommits || !continues)) {
-                    lines.add(new Line(now, event, total));
+                if (count > 0) {
+                    lines.add(new Line(now, event, count));
                 }
             });
             repetitions.clear();
-            resets.keySet().forEach(event -> repetitions.put(event, 0L));
+            commits.expire(closing ? Instant.MAX : now)
+                    .forEach((principal, count) -> lines.add(new Line(
+                            now,
+                            new Event(Result.ALLOWED, false, principal, "", List.of("omitted", "repeated commits")),
+                            count)));
             windowStart = now;
-            commitWindowStart = endsCommits ? now : commitWindowStart;
             linesBySource.clear();
             refusalsInWindow = 0;
         }

@@ -51,9 +51,9 @@ class AuditLogTest {
     }
 
     @Test
-    void aConsumerWithoutAMemberGetsALineAnHourButEachResetGetsItsOwn() {
+    void aConsumerWithoutAMemberGetsALineADayButEachResetGetsItsOwn() {
         Action commit = Action.of(Operation.READ, ResourceType.GROUP, "billing");
-        int commits = 2 * 60 * 12;
+        int commits = 50 * 60 * 12;
         for (int i = 0; i < commits; i++) {
             log.admitChange(STRANGER.withClientId("consumer"), false, "OffsetCommit", Result.ALLOWED, commit, "");
             if (i % 120 == 0) {
@@ -64,12 +64,28 @@ class AuditLogTest {
         }
         log.close();
 
-        assertThat(lines).filteredOn(line -> line.contains("\"tool\"")).hasSize(12);
+        assertThat(lines).filteredOn(line -> line.contains("\"tool\"")).hasSize(300);
         assertThat(lines).filteredOn(line -> line.contains("\"consumer\"")).hasSize(3);
         assertThat(lines.stream()
                         .mapToInt(line -> Integer.parseInt(COUNT.matcher(line).replaceAll("$1")))
                         .sum())
-                .isEqualTo(commits + 12);
+                .isEqualTo(commits + 300);
+    }
+
+    @Test
+    void aFleetOfConsumersWithoutMembersIsNotThrottledAndTakesALineEach() {
+        int consumers = 10 * AuditLog.MAX_EVENTS;
+        for (int round = 0; round < 4; round++) {
+            for (int i = 0; i < consumers; i++) {
+                Action commit = Action.of(Operation.READ, ResourceType.GROUP, "group-" + i);
+                assertThat(log.admitChange(STRANGER, false, "OffsetCommit", Result.ALLOWED, commit, ""))
+                        .isTrue();
+            }
+            now = now.plusSeconds(90);
+            log.write();
+        }
+
+        assertThat(lines).hasSize(consumers);
     }
 
     @Test
