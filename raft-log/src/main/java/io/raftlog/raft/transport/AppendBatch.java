@@ -61,7 +61,7 @@ record AppendBatch(List<CompletableFuture<LogEntryProto>> reads, long bytes, Com
                         .completeOnTimeout(null, RETRY_BACKOFF_MS, TimeUnit.MILLISECONDS)));
     }
 
-    private static LogEntryProto withData(LogEntryProto entry, ByteString data) {
+    static LogEntryProto withData(LogEntryProto entry, ByteString data) {
         LogEntryProto.Builder full = entry.toBuilder();
         full.getStateMachineLogEntryBuilder()
                 .getStateMachineEntryBuilder()

@@ -115,10 +115,7 @@ final class RaftMessages {
         var builder = append.toBuilder();
         for (int i = 0; i < data.size(); i++) {
             if (append.getEntries(i).getStateMachineLogEntry().hasStateMachineEntry()) {
-                builder.getEntriesBuilder(i)
-                        .getStateMachineLogEntryBuilder()
-                        .getStateMachineEntryBuilder()
-                        .setStateMachineData(data.get(i));
+                builder.setEntries(i, AppendBatch.withData(append.getEntries(i), data.get(i)));
             }
         }
         return builder.build();
