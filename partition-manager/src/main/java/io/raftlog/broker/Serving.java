@@ -63,6 +63,7 @@ import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.broker.transaction.TransactionMarkers;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.format.Format;
+import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.model.NodeAddress;
@@ -554,16 +555,20 @@ record Serving(
                 consensus.metadata(),
                 enlist -> TransactionCapacity.checkEnlist(
                         node.images().transactions(), node.config().transactions(), enlist),
-                (partition, producerId) -> storage.state()
-                        .transactionRefusal(
-                                storage.replicas(),
-                                partition,
-                                producerId,
-                                node.images()
-                                        .transactions()
-                                        .ofProducer(producerId)
-                                        .map(Transaction::owner)
-                                        .orElse(UserShare.NO_OWNER)));
+                (partition, producerId) -> node.images()
+                        .latest()
+                        .topic(partition.topicId())
+                        .flatMap(RegisteredTopic::refusalOfProducers)
+                        .or(() -> storage.state()
+                                .transactionRefusal(
+                                        storage.replicas(),
+                                        partition,
+                                        producerId,
+                                        node.images()
+                                                .transactions()
+                                                .ofProducer(producerId)
+                                                .map(Transaction::owner)
+                                                .orElse(UserShare.NO_OWNER))));
         node.budgetWatch()
                 .add(() -> TransactionCapacity.pressure(
                         node.images().transactions(), node.config().transactions()));

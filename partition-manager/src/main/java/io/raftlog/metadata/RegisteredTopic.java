@@ -2,6 +2,8 @@ package io.raftlog.metadata;
 
 import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import io.raftlog.record.BatchRules;
 import io.raftlog.record.RecordBatch;
 import java.util.ArrayList;
@@ -9,6 +11,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -90,9 +93,24 @@ public record RegisteredTopic(
                 BatchConfigs.compression(all));
     }
 
-    /** Whether old segments are deleted by age or size. */
+    /** Whether old segments are deleted by age or size. A mirror follows the log start offset of its source instead. */
     public boolean hasRetention() {
-        return TopicConfigs.hasRetention(inherited());
+        return mirrorSource().isEmpty() && TopicConfigs.hasRetention(inherited());
+    }
+
+    /** The topic that this one mirrors, as {@code CLUSTER/TOPIC_ID}; empty if it takes the records of producers. */
+    public String mirrorSource() {
+        return configs.getOrDefault(TopicConfigs.MIRROR_SOURCE, "").trim();
+    }
+
+    /** The refusal for producers and their transactions; empty unless the topic is a mirror. */
+    public Optional<Refusal> refusalOfProducers() {
+        return mirrorSource().isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Refusal(
+                        ErrorCode.TOPIC_MIRRORED,
+                        "topic " + name + " is a mirror of " + mirrorSource() + ", and takes no other records",
+                        "write to its source, or promote it:  raftlog mirror promote --topic " + name));
     }
 
     /** Whether the topic is compacted by key, so that every record needs a key. */

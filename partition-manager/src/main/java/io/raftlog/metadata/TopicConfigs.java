@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -31,8 +32,11 @@ public final class TopicConfigs {
 
     public static final String COMPACT = "compact";
 
-    /** The only setting that Kafka does not have. It is listed only for topics that set it. */
     public static final String LEADER_RACKS = "leader.racks";
+    public static final String MIRROR_SOURCE = "mirror.source";
+
+    /** The settings that Kafka does not have. They are listed only for topics that set them. */
+    public static final Set<String> NOT_IN_KAFKA = Set.of(LEADER_RACKS, MIRROR_SOURCE);
 
     private static final int MAX_LEADER_RACKS = 16;
 
@@ -168,7 +172,14 @@ public final class TopicConfigs {
                             TopicConfigs::checkLeaderRacks, () -> "up to " + MAX_LEADER_RACKS + " racks"),
                     ConfigDef.Importance.MEDIUM,
                     "The racks whose replicas should lead the partitions, the best first: east,west. If no replica in"
-                            + " them is available, another one leads. Empty: leaders are spread over all nodes.");
+                            + " them is available, another one leads. Empty: leaders are spread over all nodes.")
+            .define(
+                    MIRROR_SOURCE,
+                    ConfigDef.Type.STRING,
+                    "",
+                    ConfigDef.Importance.LOW,
+                    "CLUSTER/TOPIC_ID of the topic that this one mirrors. raftlog mirror and raftlog restore set it, and"
+                            + " a promotion removes it. Until then producers are refused, and retention is off.");
 
     private TopicConfigs() {}
 
@@ -323,7 +334,7 @@ public final class TopicConfigs {
         DEFINITIONS
                 .configKeys()
                 .forEach((name, key) -> effective.put(name, ConfigDef.convertToString(key.defaultValue, key.type)));
-        effective.remove(LEADER_RACKS);
+        effective.keySet().removeAll(NOT_IN_KAFKA);
         Stream.of(ReplicationQuota.values()).forEach(quota -> effective.remove(quota.replicasKey()));
         effective.putAll(nodeDefaults);
         // Kafka allows spaces around a value. They are trimmed here, because clients parse the effective values.

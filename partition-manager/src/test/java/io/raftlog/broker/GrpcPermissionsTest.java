@@ -36,6 +36,7 @@ import io.raftlog.protocol.v1.SecurityGrpc;
 import io.raftlog.protocol.v1.Transaction;
 import io.raftlog.protocol.v1.TransactionsGrpc;
 import io.raftlog.record.CompressionCodec;
+import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
 import io.raftlog.tier.Slow;
 import io.raftlog.tls.CertifiedKey;
@@ -99,7 +100,8 @@ class GrpcPermissionsTest {
             InitProducer | | write topic some
             InitProducer | | idempotent-write cluster
             Produce | partition {topic_id: $orders} batches: $batch | write topic orders
-            AppendCopies | partition {topic_id: $orders} batches: $copy | write topic orders, alter topic orders
+            AppendCopies | partition {topic_id: $mirrored} source: "a/b" batches: $copy | write topic mirrored, alter topic mirrored
+            AppendCopies | partition {topic_id: $mirrored} source: "a/b" log_start_offset: 1 | write topic mirrored, alter topic mirrored, delete topic mirrored
             Fetch | max_bytes: 999 partitions {partition {topic_id: $orders} max_bytes: 999} | read topic orders
             ListOffsets | partitions {partition {topic_id: $orders} latest: true} | describe topic orders
             CommitOffsets | group_id: "idle" offsets {partition {topic_id: $orders} offset: 1} | read group idle, read topic orders
@@ -122,6 +124,9 @@ class GrpcPermissionsTest {
             AwaitAssignmentChange | group_id: "busy" member_id: $member | read group busy
             BeginTransaction | group_id: "busy" member_id: $member timeout_ms: 60000 partitions {topic_id: $orders} | read group busy, write topic orders
             ListTransactions | |
+            HoldTransactions | | alter cluster
+            HoldTransactions | | cluster-action cluster
+            AwaitMarkers | |
             AbortTransaction | transactional_id: "busy/$uuid" | read group busy
             AbortTransaction | transactional_id: "other" | write transactional-id other | NOT_FOUND
             AbortTransaction | transactional_id: "other" | alter cluster | NOT_FOUND
@@ -179,15 +184,19 @@ class GrpcPermissionsTest {
                         .trustManager(stream(cluster.authority().certificatesPem()))
                         .keyManager(stream(key.chainPem()), stream(key.keyPem()))
                         .build());
-        for (String topic : List.of("orders", "payroll", "live", "ledger")) {
+        for (String topic : List.of("orders", "payroll", "live", "ledger", "mirrored")) {
             var created = (CreateTopicResponse)
                     asAdmin("CreateTopic", "name: '" + topic + "' partitions: 1 replication_factor: 1");
             define(topic, created.getTopic().getTopicId());
         }
         asAdmin("AlterTopic", "name: 'payroll' set_configs {key: 'cleanup.policy' value: 'compact'}");
+        asAdmin("AlterTopic", "name: 'mirrored' set_configs {key: 'mirror.source' value: 'a/b'}");
         define("member", ByteStrings.of(MEMBER));
         define("batch", ByteString.copyFrom(TestClient.batch(1L << 32, 0, "a")));
-        define("copy", ByteString.copyFrom(TestClient.batch(1L << 33, 0, "b")));
+        define(
+                "copy",
+                ByteString.copyFrom(
+                        RecordBatch.of(TestClient.batch(1, 0, "b")).asCopy().buffer()));
         variables.put("uuid", MEMBER.toString());
         cluster.awaitStable();
         TestCluster.eventually()

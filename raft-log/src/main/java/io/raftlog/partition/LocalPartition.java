@@ -22,6 +22,8 @@ public interface LocalPartition {
 
     CompletableFuture<AppendResult> append(ByteBuffer batch, long number, String owner);
 
+    List<CompletableFuture<AppendResult>> appendCopies(List<ByteBuffer> batches);
+
     CompletableFuture<AppendResult> end(TransactionEnd end);
 
     void allowResumption(long producerId);

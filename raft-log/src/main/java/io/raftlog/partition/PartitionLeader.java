@@ -11,6 +11,7 @@ import io.raftlog.record.TransactionMarker;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -126,6 +127,32 @@ final class PartitionLeader {
         } finally {
             proposeWaiting();
         }
+    }
+
+    /** Appends batches at their own offsets, up to the first one that does not begin at the end of the log. */
+    List<CompletableFuture<AppendResult>> appendCopies(List<ByteBuffer> batches) {
+        List<RecordBatch> copies = batches.stream().map(RecordBatch::of).toList();
+        List<CompletableFuture<AppendResult>> futures = new ArrayList<>(copies.size());
+        synchronized (this) {
+            for (int i = 0; i < copies.size() && !ended && isNext(copies.get(i)); i++) {
+                futures.add(enqueue(BatchMeta.of(copies.get(i)), copies.get(i), batches.get(i)));
+            }
+            if (futures.size() < copies.size()) {
+                CompletableFuture<AppendResult> refusal = ended
+                        ? refused(ErrorCode.NOT_LEADER, "leadership of term " + term + " has ended")
+                        : refused(
+                                ErrorCode.COPY_REFUSED,
+                                copies.get(futures.size()) + " does not begin at the end offset "
+                                        + speculative.nextOffset());
+                futures.addAll(Collections.nCopies(copies.size() - futures.size(), refusal));
+            }
+        }
+        proposeWaiting();
+        return futures;
+    }
+
+    private boolean isNext(RecordBatch copy) {
+        return copy.baseOffset() == speculative.nextOffset();
     }
 
     /** Ends a transaction with a marker, unless the transaction has already ended. */

@@ -176,11 +176,25 @@ public final class PartitionReplica implements LocalPartition {
      */
     @Override
     public List<CompletableFuture<AppendResult>> append(List<ByteBuffer> batches, String owner) {
+        return asLeader(batches, leader -> leader.append(batches, owner));
+    }
+
+    /**
+     * Like {@link #append(List, String)}, for batches that have their offsets already, and no producer id. A batch that does
+     * not begin at the end of the log is refused with COPY_REFUSED, and so are those after it.
+     */
+    @Override
+    public List<CompletableFuture<AppendResult>> appendCopies(List<ByteBuffer> batches) {
+        return asLeader(batches, leader -> leader.appendCopies(batches));
+    }
+
+    private List<CompletableFuture<AppendResult>> asLeader(
+            List<ByteBuffer> batches, Function<PartitionLeader, List<CompletableFuture<AppendResult>>> work) {
         PartitionLeader leader = machine.leader();
         return leader == null
                 ? Collections.nCopies(
                         batches.size(), CompletableFuture.completedFuture(new AppendResult.Refused(notLeader())))
-                : leader.append(batches, owner);
+                : work.apply(leader);
     }
 
     /**

@@ -8,6 +8,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ProposalRejectedException;
+import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.Sequences;
 import java.io.IOException;
@@ -57,6 +58,26 @@ class PartitionLeaderTest {
                 .last()
                 .isInstanceOfSatisfying(
                         AppendBatches.class, last -> assertThat(last.batches()).hasSize(2));
+    }
+
+    @Test
+    void aCopyIsAppendedOnlyAtItsOwnOffset() {
+        var first = leader.appendCopies(List.of(copyAt(0), copyAt(1)));
+        var retry = leader.appendCopies(List.of(copyAt(1), copyAt(2)));
+        var withHole = leader.appendCopies(List.of(copyAt(2), copyAt(4), copyAt(3)));
+        while (!group.held.isEmpty()) {
+            group.commitNext();
+        }
+
+        assertThat(first.get(1)).isCompletedWithValue(appended(1));
+        assertThat(withHole.get(0)).as("the copy of offset 2").isCompletedWithValue(appended(2));
+        assertThat(List.of(retry.get(0), retry.get(1), withHole.get(1), withHole.get(2)))
+                .map(PartitionLeaderTest::code)
+                .containsOnly(ErrorCode.COPY_REFUSED);
+    }
+
+    private static ByteBuffer copyAt(long offset) {
+        return EmptyBatch.spanning(offset, offset + 1, RecordBatch.NO_LEADER_EPOCH);
     }
 
     @Test

@@ -64,8 +64,9 @@ record GrpcGrammar(Role role, Choices choices) {
         List<String> security = SecurityGrpc.getServiceDescriptor().getMethods().stream()
                 .map(method -> proto(method).getName())
                 .toList();
+        List<String> ofBackups = List.of("AwaitMarkers", "HoldTransactions");
         for (String method : METHODS.keySet()) {
-            if (!security.contains(method)) {
+            if (!security.contains(method) && !ofBackups.contains(method)) {
                 templates.add(template(method, method, predecessors(method), Role.MEMBER));
             }
         }
@@ -76,7 +77,8 @@ record GrpcGrammar(Role role, Choices choices) {
         templates.add(template("GroupHeartbeat+", "GroupHeartbeat", List.of("GroupHeartbeat"), Role.MEMBER));
         templates.add(template("CommitOffsets-", "CommitOffsets", List.of(), Role.STANDALONE));
         // A saved recipe selects a template by its index, so new templates come last.
-        security.forEach(method -> templates.add(template(method, method, predecessors(method), Role.MEMBER)));
+        Stream.concat(security.stream(), ofBackups.stream())
+                .forEach(method -> templates.add(template(method, method, predecessors(method), Role.MEMBER)));
         return templates;
     }
 

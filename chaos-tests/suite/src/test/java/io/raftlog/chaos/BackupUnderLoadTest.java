@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.Consumer;
 import io.raftlog.client.ConsumerRecord;
+import io.raftlog.client.ProcessOptions;
 import io.raftlog.client.Producer;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
@@ -19,6 +20,7 @@ import io.raftlog.tools.backup.Restore;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +46,16 @@ class BackupUnderLoadTest {
     private static final int PARTITIONS = 3;
     private static final String WRITTEN = "written";
     private static final String COMPACTED = "compacted";
+    private static final String COPIED = "copied";
     private static final String GROUP = "readers";
+
+    private static final Backup.Listener SILENT = new Backup.Listener() {
+        @Override
+        public void onRead(int bytes) {}
+
+        @Override
+        public void warn(String line) {}
+    };
 
     @TempDir
     private Path folder;
@@ -71,13 +82,7 @@ class BackupUnderLoadTest {
 
             acknowledged.forEach((partition, records) -> before.put(partition, new TreeMap<>(records)));
             committedBefore = Map.copyOf(committed);
-            Backup.of(client, folder.resolve("backups"), Set.of(), true, new Backup.Listener() {
-                @Override
-                public void onRead(int bytes) {}
-
-                @Override
-                public void warn(String line) {}
-            });
+            Backup.of(client, folder.resolve("backups"), Set.of(), true, SILENT);
             assertThat(count(acknowledged))
                     .as("records written during the backup")
                     .isGreaterThan(count(before));
@@ -91,7 +96,7 @@ class BackupUnderLoadTest {
                 RaftlogClient client = RaftlogClient.connect(target.bootstrapServers())) {
             target.kill(3);
             Restore restore = new Restore(client, folder.resolve("backups"), Restore.Options.DEFAULT);
-            restore.apply(restore.plan(), bytes -> {}, warning -> {});
+            restore.apply(warning -> {});
             // Let node 3 catch up from the other two nodes, and then kill node 1.
             target.restart(3, DEADLINE, ready -> {});
             await().atMost(DEADLINE).until(() -> hasAllReplicas(client, WRITTEN) && hasAllReplicas(client, COMPACTED));
@@ -109,6 +114,59 @@ class BackupUnderLoadTest {
             committedBefore.forEach((partition, offset) ->
                     assertThat(offsets.get(partition)).as("%s", partition).isGreaterThanOrEqualTo(offset));
         }
+    }
+
+    @Test
+    void anExactlyOnceApplicationNeitherRepeatsNorSkipsAfterARestore() throws Exception {
+        List<Path> backups = new ArrayList<>();
+        try (LocalCluster source = started("source");
+                RaftlogClient client = RaftlogClient.connect(source.bootstrapServers())) {
+            for (String topic : List.of(WRITTEN, COPIED)) {
+                client.admin()
+                        .createTopic(NewTopic.of(topic).withPartitions(PARTITIONS))
+                        .join();
+            }
+            Thread writer = started(() -> write(client));
+            try (AutoCloseable copying = copyExactlyOnce(client)) {
+                await().atMost(DEADLINE).until(() -> !read(client, COPIED).isEmpty());
+                for (int i = 0; i < 3; i++) {
+                    backups.add(folder.resolve("backup" + i));
+                    Backup.of(client, backups.get(i), Set.of(), true, SILENT);
+                }
+            }
+            stopped.set(true);
+            writer.join();
+        }
+
+        for (Path backup : backups) {
+            try (LocalCluster target = started(backup.getFileName() + "-restored");
+                    RaftlogClient client = RaftlogClient.connect(target.bootstrapServers())) {
+                new Restore(client, backup, Restore.Options.DEFAULT).apply(warning -> {});
+                try (AutoCloseable copying = copyExactlyOnce(client)) {
+                    await().atMost(DEADLINE)
+                            .until(() -> client.admin().groupLag(GROUP).join().partitions().stream()
+                                    .allMatch(partition -> partition.committed().equals(partition.endOffset())));
+                }
+                List<String> input = sortedValues(client, WRITTEN);
+                List<String> output = sortedValues(client, COPIED);
+                assertThat(output.size()).isPositive().isEqualTo(input.size());
+                assertThat(output.equals(input)).as("the same values").isTrue();
+            }
+        }
+    }
+
+    private static AutoCloseable copyExactlyOnce(RaftlogClient client) {
+        return client.consumer(Serdes.string(), Serdes.string())
+                .group(GROUP)
+                .topics(WRITTEN)
+                .process((record, out) -> out.send(COPIED, record.value(), record.value()), ProcessOptions.defaults());
+    }
+
+    private static List<String> sortedValues(RaftlogClient client, String topic) {
+        return read(client, topic).values().stream()
+                .flatMap(records -> records.values().stream())
+                .sorted()
+                .toList();
     }
 
     private static boolean hasAllReplicas(RaftlogClient client, String topic) {

@@ -86,6 +86,12 @@ public enum ErrorCode {
             3011, true, DID_NOT_HAPPEN, "The producer's last transaction has not ended in all its partitions."),
     WRONG_TRANSACTIONAL_ID(
             3012, false, DID_NOT_HAPPEN, "The transactional id of a write is unknown, or belongs to another producer."),
+    TOPIC_MIRRORED(3013, false, DID_NOT_HAPPEN, "The topic is a mirror, and refuses producers until it is promoted."),
+    COPY_REFUSED(
+            3014,
+            false,
+            DID_NOT_HAPPEN,
+            "A copied batch does not begin at the partition's end offset, or the topic is no mirror of its source."),
 
     INTERNAL(4001, false, UNKNOWN, "An unexpected error in the node, probably a defect of raftlog."),
     CONFIG_BROKEN(4002, false, DID_NOT_HAPPEN, "The node's configuration has an unknown key or a bad value."),

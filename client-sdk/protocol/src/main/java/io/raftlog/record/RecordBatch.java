@@ -214,13 +214,23 @@ public final class RecordBatch {
     }
 
     /**
-     * A copy of this batch for another log, with this producer id, epoch and sequence, and without the transactional
-     * flag. The records are unchanged.
+     * A copy of this batch for another log, with the same offsets and records. It has no producer id, which could collide with
+     * one of that cluster, and no transactional flag. Its delete horizon is cleared, because each log is compacted by itself.
      */
+    public RecordBatch asCopy() {
+        int cleared = BatchLayout.TRANSACTIONAL_BIT | BatchLayout.DELETE_HORIZON_BIT;
+        return new RecordBatch(writtenBy(NO_PRODUCER_ID, NO_PRODUCER_EPOCH, NO_SEQUENCE, cleared));
+    }
+
+    /** A copy of this batch with this producer id, epoch and sequence, and without the transactional flag. */
     public ByteBuffer writtenBy(long producerId, short producerEpoch, int baseSequence) {
+        return writtenBy(producerId, producerEpoch, baseSequence, BatchLayout.TRANSACTIONAL_BIT);
+    }
+
+    private ByteBuffer writtenBy(long producerId, short producerEpoch, int baseSequence, int clearedAttributes) {
         ByteBuffer copy =
                 ByteBuffer.allocate(sizeInBytes()).put(bytes.duplicate()).flip();
-        copy.putShort(BatchLayout.ATTRIBUTES, (short) (attributes() & ~BatchLayout.TRANSACTIONAL_BIT))
+        copy.putShort(BatchLayout.ATTRIBUTES, (short) (attributes() & ~clearedAttributes))
                 .putLong(BatchLayout.PRODUCER_ID, producerId)
                 .putShort(BatchLayout.PRODUCER_EPOCH, producerEpoch)
                 .putInt(BatchLayout.BASE_SEQUENCE, baseSequence);

@@ -225,6 +225,9 @@ public final class RecordBatchValidator {
             return unsupported(
                     String.format("attributes 0x%04x: a copied batch must not be transactional", batch.attributes()));
         }
+        if (batch.producerId() != RecordBatch.NO_PRODUCER_ID) {
+            return invalid("producer id " + batch.producerId() + ": a copied batch has none");
+        }
         return batch.offsets() < 1 || batch.count() < 0 || batch.count() > batch.offsets()
                 ? invalid(batch.count() + " records do not fit into " + batch.offsets() + " offsets")
                 : null;

@@ -225,8 +225,9 @@ class RecordBatchValidatorTest {
 
         for (ByteBuffer copy : List.of(batch.withLogAppendTime(7), odd.buffer(), EmptyBatch.spanning(5, 9, 1))) {
             assertThat(checkCopy(copy)).isEmpty();
-            assertThat(checkCopy(RecordBatch.of(copy).writtenBy(3, (short) 0, 7)))
-                    .isEmpty();
+            ByteBuffer ofProducer = RecordBatch.of(copy).writtenBy(3, (short) 0, 7);
+            assertRefused(
+                    RecordBatchValidator.validateCopy(ofProducer).refusal(), ErrorCode.INVALID_RECORD, "producer id 3");
         }
     }
 
@@ -269,7 +270,8 @@ class RecordBatchValidatorTest {
     }
 
     private static Optional<Refusal> checkCopy(ByteBuffer batch) {
-        return RecordBatchValidator.validateCopy(batch).refusal();
+        return RecordBatchValidator.validateCopy(RecordBatch.of(batch).asCopy().buffer())
+                .refusal();
     }
 
     private static ByteBuffer sample(CompressionCodec codec) {

@@ -12,6 +12,8 @@ import io.raftlog.partition.Isolation;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -43,6 +45,9 @@ final class FetchRound {
      */
     static final int MAX_PARTITION_BYTES = (2 << 20) - 64;
 
+    /** Larger reads are not searched for empty batches, because they are sent without being copied. */
+    private static final int MAX_GAP_BYTES = 16 << 10;
+
     /**
      * How the partitions share the space in a reply.
      *
@@ -65,6 +70,7 @@ final class FetchRound {
     private final List<Supplier<CompletableFuture<Void>>> changes = new ArrayList<>();
     private final List<StoredBatches> found = new ArrayList<>();
     private int bytes;
+    private int gapBytes;
     private boolean urgent;
 
     /** @param mayWait whether another round can follow this one */
@@ -97,8 +103,9 @@ final class FetchRound {
         }
     }
 
+    /** The bytes that count towards the minimum of the fetch. */
     int bytes() {
-        return bytes;
+        return bytes - gapBytes;
     }
 
     /**
@@ -217,6 +224,9 @@ final class FetchRound {
         StoredBatches batches = skipped ? StoredBatches.NONE : fetched.batches();
         bytes += batches.sizeInBytes();
         found.add(fetched.batches());
+        if (order.strict() && isFinalGap(batches, readableEnd(fetched))) {
+            gapBytes += batches.sizeInBytes();
+        }
         return new Fetched<>(
                 target.partition(),
                 batches,
@@ -227,6 +237,29 @@ final class FetchRound {
                 leaderEpoch,
                 skipped ? List.of() : fetched.aborted(),
                 preferredReadReplica);
+    }
+
+    /**
+     * Whether these are empty batches at the end of the log, as a mirror leaves in place of markers. kafkajs does not move past
+     * them, and would fetch in a busy loop if they ended the wait.
+     */
+    private static boolean isFinalGap(StoredBatches batches, long readableEnd) {
+        int size = batches.sizeInBytes();
+        if (size == 0 || size > MAX_GAP_BYTES || size % RecordBatch.HEADER_BYTES != 0) {
+            return false;
+        }
+        try {
+            long next = 0;
+            for (RecordBatch batch : RecordBatches.in(batches.read())) {
+                if (batch.count() > 0) {
+                    return false;
+                }
+                next = batch.nextOffset();
+            }
+            return next >= readableEnd;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /**

@@ -4,13 +4,17 @@ import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.ActiveProducer;
 import io.raftlog.partition.EpochEnd;
 import io.raftlog.partition.Isolation;
+import io.raftlog.partition.LatestTransaction;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import io.raftlog.protocol.ErrorCode;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -80,6 +84,19 @@ public final class ListOffsetsHandler {
             }
             throw new AssertionError(position);
         });
+    }
+
+    /** Returns the first offset of each open transaction, by producer id. Throws if the replica is gone. */
+    public Map<Long, Long> openTransactions(PartitionId id) {
+        Map<Long, Long> open = new HashMap<>();
+        for (ActiveProducer producer :
+                routing.find(id).orElseThrow(() -> routing.notLeader(id)).producers(0)) {
+            LatestTransaction transaction = producer.transaction();
+            if (transaction != null && transaction.open()) {
+                open.put(producer.id(), transaction.firstOffset());
+            }
+        }
+        return open;
     }
 
     /** Returns the end offset of a leader epoch; empty if the epoch is negative or newer than the leader's. */

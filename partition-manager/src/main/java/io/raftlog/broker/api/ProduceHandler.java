@@ -5,6 +5,7 @@ import io.raftlog.broker.cluster.ProducerIds;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.AppendResult.Appended;
@@ -12,6 +13,7 @@ import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.LogMaintainer;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.record.BatchRules;
 import io.raftlog.record.CorruptBatchException;
@@ -24,7 +26,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -148,8 +149,22 @@ public final class ProduceHandler {
         return append(new Sender(id, order), owner, transactionalId, batches, order);
     }
 
-    private static PendingAppends.Append appendAs(String owner) {
-        return (partition, batches) -> partition.append(batches, owner);
+    private PendingAppends.Append appendAs(String owner) {
+        return unlessMirrored((partition, batches) -> partition.append(batches, owner));
+    }
+
+    /**
+     * Refuses a producer's batches if the topic is a mirror. The check comes after all queues, so that no batch is appended
+     * long after the topic has become one. The retry of an earlier batch still gets its offset.
+     */
+    private PendingAppends.Append unlessMirrored(PendingAppends.Append append) {
+        return (partition, batches) -> routing.image()
+                .topic(partition.id().topicId())
+                .flatMap(RegisteredTopic::refusalOfProducers)
+                .map(refusal -> batches.stream()
+                        .map(batch -> partition.refuse(batch, refusal))
+                        .toList())
+                .orElseGet(() -> append.to(partition, batches));
     }
 
     private static Sender producerOf(PartitionId id, List<ByteBuffer> batches) {
@@ -185,21 +200,51 @@ public final class ProduceHandler {
     }
 
     /**
-     * Appends batches that are copied from another log, preserving their timestamps and offset gaps. All batches must
-     * have the same producer id. The operation is idempotent.
+     * Appends batches of another log to a mirrored topic, at their own offsets and with their timestamps. Fails with the first
+     * refusal, which is COPY_REFUSED if a batch does not begin at the end of the log. Earlier batches may be appended.
      *
-     * @return the offset after the last batch, or the first failure; batches before the failed one may be appended
+     * @param source the {@code mirror.source} that the topic must have
+     * @param logStartOffset the log start offset is raised to this one after the append
      */
-    public CompletableFuture<Long> copy(PartitionId id, String owner, List<ByteBuffer> batches) {
-        if (batches.isEmpty() || batches.size() > MAX_COPIES) {
-            return RequestException.invalid(batches.size() + " batches in one request, not 1 to " + MAX_COPIES)
+    public CompletableFuture<Void> copy(PartitionId id, String source, List<ByteBuffer> batches, long logStartOffset) {
+        if (batches.size() > MAX_COPIES) {
+            return RequestException.invalid(batches.size() + " batches in one request, more than " + MAX_COPIES)
                     .toFuture();
         }
-
-        return copyWithinSegmentLimit(id, owner, batches);
+        return routing.withReplica(
+                id,
+                partition -> copyWithinSegmentLimit(id, source, batches).thenCompose(appended -> {
+                    if (logStartOffset
+                            <= partition
+                                    .status()
+                                    .map(PartitionReplica.Status::logStartOffset)
+                                    .orElse(0L)) {
+                        return CompletableFuture.completedFuture(null);
+                    }
+                    RequestException.throwIfPresent(refusalOfCopies(id, source));
+                    return partition
+                            .advanceLogStart(logStartOffset)
+                            .thenAccept(result -> routing.appended(partition, result));
+                }));
     }
 
-    private CompletableFuture<Long> copyWithinSegmentLimit(PartitionId id, String owner, List<ByteBuffer> batches) {
+    private Optional<Refusal> refusalOfCopies(PartitionId id, String source) {
+        String actual = routing.image()
+                .topic(id.topicId())
+                .map(RegisteredTopic::mirrorSource)
+                .orElse("");
+        return !source.isEmpty() && source.equals(actual)
+                ? Optional.empty()
+                : Optional.of(new Refusal(
+                        ErrorCode.COPY_REFUSED,
+                        routing.name(id) + " is no mirror of \"" + Names.printable(source) + "\"",
+                        "see the mirrored topics:  raftlog mirror status"));
+    }
+
+    private CompletableFuture<Void> copyWithinSegmentLimit(PartitionId id, String source, List<ByteBuffer> batches) {
+        if (batches.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
         long bytes = batches.stream().mapToLong(ByteBuffer::remaining).sum();
         long offsets = batches.stream()
                 .filter(batch -> matches(batch, header -> header.offsets() > 0))
@@ -220,37 +265,25 @@ public final class ProduceHandler {
                     .toFuture();
         }
         return CompletableFuture.completedFuture(batches)
-                .thenCompose(all -> appendCopies(id, owner, all))
+                .thenCompose(all -> appendCopies(id, source, all))
                 .whenComplete((end, failure) -> pendingSegments.release(segments));
     }
 
-    private CompletableFuture<Long> appendCopies(PartitionId id, String owner, List<ByteBuffer> batches) {
+    private CompletableFuture<Void> appendCopies(PartitionId id, String source, List<ByteBuffer> batches) {
+        PendingAppends.Append append = (partition, valid) -> refusalOfCopies(id, source)
+                .map(refusal -> Collections.nCopies(
+                        valid.size(),
+                        CompletableFuture.<AppendResult>completedFuture(new AppendResult.Refused(refusal))))
+                .orElseGet(() -> partition.appendCopies(valid));
         List<CompletableFuture<Appended>> results = withinLimit(
                 id,
                 batches,
-                () -> validateAndAppend(
-                        producerOf(id, batches), batches, appendAs(owner), Origin.COPY, new AppendOrder()));
-        int last = results.size() - 1;
+                () -> validateAndAppend(new Sender(id, source), batches, append, Origin.COPY, new AppendOrder()));
         return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
                 .handle((done, anyFailure) -> {
-                    results.subList(0, last).forEach(ProduceHandler::requireCopied);
-                    return results.get(last).join().baseOffset()
-                            + RecordBatch.of(batches.get(last)).offsets();
+                    results.forEach(CompletableFuture::join);
+                    return null;
                 });
-    }
-
-    /**
-     * Throws unless the batch was appended. DUPLICATE_TOO_OLD counts as appended: a partition remembers only a
-     * producer's newest batches, so a retried batch that was appended before those gets this error.
-     */
-    private static void requireCopied(CompletableFuture<Appended> result) {
-        try {
-            result.join();
-        } catch (CompletionException e) {
-            if (RequestException.unwrap(e).code() != ErrorCode.DUPLICATE_TOO_OLD) {
-                throw e;
-            }
-        }
     }
 
     /** The bytes of all unacknowledged batches. */
@@ -324,7 +357,7 @@ public final class ProduceHandler {
                     PendingAppends.Append append = (partition, batches) -> batches.stream()
                             .map(batch -> partition.append(batch, number, owner))
                             .toList();
-                    return validateAndAppend(sender, List.of(bytes), append, Origin.PRODUCER, order)
+                    return validateAndAppend(sender, List.of(bytes), unlessMirrored(append), Origin.PRODUCER, order)
                             .get(0);
                 });
     }

@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static io.raftlog.broker.access.Permission.Operation.READ;
 import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
+import com.google.protobuf.ByteString;
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.Permission;
@@ -20,10 +21,15 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.v1.AbortTransactionRequest;
 import io.raftlog.protocol.v1.AbortTransactionResponse;
+import io.raftlog.protocol.v1.AwaitMarkersRequest;
+import io.raftlog.protocol.v1.AwaitMarkersResponse;
 import io.raftlog.protocol.v1.BeginTransactionRequest;
 import io.raftlog.protocol.v1.BeginTransactionResponse;
+import io.raftlog.protocol.v1.HoldTransactionsRequest;
+import io.raftlog.protocol.v1.HoldTransactionsResponse;
 import io.raftlog.protocol.v1.ListTransactionsResponse;
 import io.raftlog.protocol.v1.ListedTransaction;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
@@ -31,6 +37,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -114,6 +121,37 @@ public final class TransactionHandler {
             case WHICH_NOT_SET -> throw RequestException.invalid("transaction or transactional_id is missing");
         };
         return aborted.thenApply(done -> AbortTransactionResponse.getDefaultInstance());
+    }
+
+    public CompletableFuture<HoldTransactionsResponse> hold(HoldTransactionsRequest request) {
+        coordinator.hold(Duration.ofMillis(Math.max(0, request.getTimeoutMs())));
+        return CompletableFuture.completedFuture(HoldTransactionsResponse.getDefaultInstance());
+    }
+
+    /** Waits for the markers and offsets of the decided transactions, and returns the fingerprint of the decisions. */
+    public CompletableFuture<AwaitMarkersResponse> awaitMarkers(AwaitMarkersRequest request) {
+        Set<ByteString> topics = Set.copyOf(request.getTopicIdsList());
+        Predicate<Transaction> matters = transaction -> topics.isEmpty()
+                || transaction.offsets()
+                || transaction.partitions().stream().anyMatch(id -> topics.contains(ByteStrings.of(id.topicId())));
+        return metadata.freshImage()
+                .thenCompose(
+                        image -> metadata.compute(() -> coordinator.replica().fingerprint()))
+                .thenCompose(fingerprint -> coordinator
+                        .awaitEnd(coordinator.replica().ending().stream()
+                                .filter(matters)
+                                .toList())
+                        .thenApply(ended -> {
+                            if (!ended) {
+                                throw new RequestException(
+                                        ErrorCode.TRANSACTION_ENDING,
+                                        "a transaction is decided, but has not ended in all its partitions",
+                                        "see it:  raftlog transaction list");
+                            }
+                            return AwaitMarkersResponse.newBuilder()
+                                    .setFingerprint(fingerprint)
+                                    .build();
+                        }));
     }
 
     /**

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 public final class TopicDefaultKeys {
     private static final Set<String> TOPIC_KEYS =
             Set.copyOf(TopicConfigs.definitions().names());
-    private static final Pattern WITHOUT_DEFAULT = Pattern.compile("(leader|follower|remote)\\..*");
+    private static final Pattern WITHOUT_DEFAULT = Pattern.compile("(leader|follower|remote|mirror)\\..*");
     private static final Pattern SAME_NAME =
             Pattern.compile("(compression|unclean|min\\.insync|max\\.decompressed)\\..*");
 

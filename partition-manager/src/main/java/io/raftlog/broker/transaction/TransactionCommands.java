@@ -62,6 +62,7 @@ public final class TransactionCommands {
     private final Map<String, Queued> reports = new HashMap<>();
 
     private boolean inFlight;
+    private boolean held;
     private long entries;
 
     public TransactionCommands(MetadataGroup group) {
@@ -127,24 +128,51 @@ public final class TransactionCommands {
         return one.reply();
     }
 
+    /**
+     * Keeps the commands that can decide a transaction in the queue until {@link #release}.
+     *
+     * @return false if they are held already
+     */
+    synchronized boolean hold() {
+        boolean wasHeld = held;
+        held = true;
+        return !wasHeld;
+    }
+
+    void release() {
+        synchronized (this) {
+            held = false;
+            if (inFlight) {
+                return;
+            }
+            inFlight = true;
+        }
+        sendQueued();
+    }
+
+    private boolean maySend(Queued one) {
+        return !held || one.command().hasEnlist() || one.command().hasFinished();
+    }
+
     private void sendQueued() {
         List<Queued> batch = new ArrayList<>();
         List<TransactionChange> changes = new ArrayList<>();
         long number;
         long coordinatorEpoch;
         synchronized (this) {
-            if (queue.isEmpty()) {
+            Optional<Queued> first = queue.stream().filter(this::maySend).findFirst();
+            if (first.isEmpty()) {
                 inFlight = false;
                 return;
             }
-            coordinatorEpoch = queue.get(0).coordinatorEpoch();
+            coordinatorEpoch = first.get().coordinatorEpoch();
             int bytes = 0;
             // A Raft entry holds the commands of one coordinator epoch, so commands of other epochs wait for a later
             // entry. This cannot reorder the commands of one producer, because a producer waits for each response.
             for (Iterator<Queued> all = queue.iterator();
                     all.hasNext() && batch.size() < MAX_COMMANDS_PER_ENTRY && bytes < FULL_ENTRY_BYTES; ) {
                 Queued one = all.next();
-                if (one.coordinatorEpoch() == coordinatorEpoch) {
+                if (one.coordinatorEpoch() == coordinatorEpoch && maySend(one)) {
                     batch.add(one);
                     TransactionChange change = one.command().build();
                     changes.add(change);

@@ -14,6 +14,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -221,6 +222,11 @@ public final class TransactionCoordinator {
                         .filter(member -> member.groupId().equals(groupId))
                         .isPresent())
                 .toList();
+    }
+
+    /** See {@link TransactionGate#hold}. */
+    public void hold(Duration timeout) {
+        gate.hold(timeout);
     }
 
     /** See {@link TransactionGate#ended}. */

@@ -63,6 +63,9 @@ public final class TransactionGate {
      */
     static final int MAX_WAITING_BATCHES = 8_192;
 
+    /** Half the transaction timeout of Kafka Streams, so that a hold aborts nothing. */
+    private static final Duration MAX_HOLD = Duration.ofSeconds(5);
+
     private static final Duration SHED_DELAY = Duration.ofMillis(250);
 
     private static final Refusal OVERLOADED =
@@ -117,6 +120,9 @@ public final class TransactionGate {
     private final AtomicLong waitingBytes = new AtomicLong();
     /** Gives each batch that has to wait an increasing number, its ticket, which {@link #lastShedTicket} refers to. */
     private final AtomicLong tickets = new AtomicLong();
+
+    /** Numbers the holds, so that the timer of one does not end the next. */
+    private final AtomicLong holds = new AtomicLong();
 
     private final AtomicBoolean shedding = new AtomicBoolean();
     /** Batches with a ticket up to this one are shed: they fail with BUSY instead of waiting. */
@@ -299,6 +305,24 @@ public final class TransactionGate {
                 .thenCompose(current ->
                         waitWhile(enlist.getId(), before -> before.phase().ending(), CATCH_UP_TIMEOUT))
                 .thenCompose(ended -> commands.send(enlist, coordinatorEpoch));
+    }
+
+    /**
+     * Delays this node's commits and aborts for the given time, or for {@link #MAX_HOLD} if that is shorter. Zero ends the
+     * hold. A hold in progress is not extended.
+     */
+    public void hold(Duration timeout) {
+        if (timeout.isZero()) {
+            holds.incrementAndGet();
+            commands.release();
+        } else if (commands.hold()) {
+            long hold = holds.incrementAndGet();
+            timer.after(timeout.compareTo(MAX_HOLD) < 0 ? timeout : MAX_HOLD, () -> {
+                if (holds.get() == hold) {
+                    executor.execute(commands::release);
+                }
+            });
+        }
     }
 
     /**

@@ -80,6 +80,21 @@ public final class Transactions {
                 .toList();
     }
 
+    /**
+     * A hash of the latest decided transaction of each id. It changes with every commit or abort, and not when a transaction
+     * begins or gets its markers.
+     */
+    public long fingerprint() {
+        long sum = 0;
+        for (Transaction transaction : byId.values()) {
+            long decided = transaction.number() - (transaction.phase() == Phase.ONGOING ? 1 : 0);
+            // The multipliers keep a commit of one id from cancelling out the expiration of another.
+            sum += decided
+                    * (Long.rotateLeft(transaction.producerId() * 0x9E3779B97F4A7C15L, 29) * 0xBF58476D1CE4E5B9L | 1);
+        }
+        return sum;
+    }
+
     /** The estimated heap bytes of the state of all transactional ids. */
     public long bytes() {
         return idBytes.total();

@@ -7,6 +7,7 @@ import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.record.EmptyBatch;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashSet;
@@ -45,6 +46,17 @@ class FetchHandlerTest {
 
         assertThat(tooEarly).isFalse();
         assertThat(bytes(waiting.join(), 0)).isPositive();
+    }
+
+    @Test
+    void aFinalGapDoesNotEndTheWaitOfAKafkaClient() {
+        first.append(EmptyBatch.spanning(0, 2, 0));
+
+        var waiting = handler.find(request(10_000, 1, 0));
+        assertThat(waiting).isNotDone();
+        first.append(MemoryNode.batch(100));
+
+        waiting.join().close();
     }
 
     @Test

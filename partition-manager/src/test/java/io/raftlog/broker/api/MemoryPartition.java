@@ -87,6 +87,11 @@ public final class MemoryPartition implements LocalPartition {
         return batches.stream().map(this::append).toList();
     }
 
+    @Override
+    public List<CompletableFuture<AppendResult>> appendCopies(List<ByteBuffer> batches) {
+        return append(batches, "");
+    }
+
     public synchronized CompletableFuture<AppendResult> append(ByteBuffer bytes) {
         if (leaderId != 1) {
             return CompletableFuture.completedFuture(new AppendResult.Refused(notLeader()));

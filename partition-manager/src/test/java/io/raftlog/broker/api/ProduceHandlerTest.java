@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.broker.cluster.liveness.ReportedLeaders;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.protocol.ErrorCode;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ProduceHandlerTest {
+    private static final String SOURCE = "cluster/topic";
+
     private final MemoryNode node = new MemoryNode();
     private final RegisteredTopic orders = node.topic("orders", 2);
     private final ProduceHandler withLeaderWait = node.produce(Duration.ofMillis(150), Optional::empty);
@@ -87,10 +90,12 @@ class ProduceHandlerTest {
                 orders.id(), Map.of("message.timestamp.type", "LogAppendTime"), Set.of(), 0, false, List.of()));
         ByteBuffer gap = EmptyBatch.spanning(0, 1_000_000, 0);
 
-        var result = handler.copy(orders.partitionId(0), "", List.of(gap, dated(CompressionCodec.GZIP, 0, 1)))
+        mirror(SOURCE);
+
+        copy(orders.partitionId(0), List.of(gap, asCopy(dated(CompressionCodec.GZIP, 0, 1))))
                 .join();
 
-        assertThat(result).isEqualTo(1_000_002L);
+        assertThat(node.host(orders.partitionId(0)).highWatermark).isEqualTo(1_000_002L);
         assertThat(node.host(orders.partitionId(0)).largestTimestamp())
                 .hasValueSatisfying(largest -> assertThat(largest.timestamp()).isEqualTo(1));
         assertThat(node.inFlight.usedBytes()).isZero();
@@ -98,33 +103,62 @@ class ProduceHandlerTest {
 
     @Test
     void copiesThatSkipOffsetsAddABoundedNumberOfSegments() {
-
+        mirror(SOURCE);
         PartitionId id = orders.partitionId(0);
         List<ByteBuffer> gaps = Collections.nCopies(600, EmptyBatch.spanning(0, Integer.MAX_VALUE, 0));
 
         node.host(id).holdBack = true;
-        var first = handler.copy(id, "", gaps);
-        assertThat(MemoryNode.refusal(handler.copy(orders.partitionId(1), "", gaps))
-                        .code())
-                .isEqualTo(ErrorCode.BUSY);
+        var first = copy(id, gaps);
+        assertThat(MemoryNode.refusal(copy(orders.partitionId(1), gaps)).code()).isEqualTo(ErrorCode.BUSY);
         node.host(id).holdBack = false;
         node.host(id).release();
         assertThat(first).isCompleted();
-        assertThat(handler.copy(id, "", gaps)).isCompleted();
+        assertThat(copy(id, gaps)).isCompleted();
 
         node.host(id).belowSegmentLimit = false;
-        assertThat(MemoryNode.refusal(handler.copy(id, "", gaps)).code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
-        assertThat(handler.copy(id, "", List.of(MemoryNode.batch(10)))).isCompleted();
+        assertThat(MemoryNode.refusal(copy(id, gaps)).code()).isEqualTo(ErrorCode.LIMIT_EXCEEDED);
+        assertThat(copy(id, List.of(asCopy(MemoryNode.batch(10))))).isCompleted();
     }
 
     @Test
-    void aRequestWithTooManyCopiesOrNoneIsRefused() {
-        for (int count : new int[] {0, 1001}) {
-            var result = handler.copy(orders.partitionId(0), "", Collections.nCopies(count, MemoryNode.batch(10)));
+    void aRequestWithTooManyCopiesIsRefused() {
+        var result = copy(orders.partitionId(0), Collections.nCopies(1001, MemoryNode.batch(10)));
 
-            assertThat(MemoryNode.refusal(result).message())
-                    .isEqualTo(count + " batches in one request, not 1 to 1000");
-        }
+        assertThat(MemoryNode.refusal(result).message()).isEqualTo("1001 batches in one request, more than 1000");
+    }
+
+    @Test
+    void aTopicTakesEitherProducersOrTheCopiesOfItsOwnSource() {
+        PartitionId id = orders.partitionId(0);
+        List<ByteBuffer> copies = List.of(asCopy(MemoryNode.batch(10)));
+        assertThat(MemoryNode.refusal(copy(id, copies)).code()).isEqualTo(ErrorCode.COPY_REFUSED);
+        assertThat(MemoryNode.refusal(handler.copy(id, "", copies, 0)).code()).isEqualTo(ErrorCode.COPY_REFUSED);
+
+        mirror("another/topic");
+        assertThat(MemoryNode.refusal(copy(id, copies)).code()).isEqualTo(ErrorCode.COPY_REFUSED);
+        assertThat(MemoryNode.refusal(handler.copy(id, SOURCE, List.of(), 1)).code())
+                .isEqualTo(ErrorCode.COPY_REFUSED);
+        Refusal ofProducer = MemoryNode.refusal(handle(id, MemoryNode.batch(10)));
+        assertThat(ofProducer.code()).isEqualTo(ErrorCode.TOPIC_MIRRORED);
+        assertThat(ofProducer.hint()).contains("raftlog mirror promote");
+        assertThat(node.host(id).highWatermark).isZero();
+
+        mirror(SOURCE);
+        assertThat(copy(id, copies)).isCompleted();
+        assertThat(node.inFlight.usedBytes()).isZero();
+    }
+
+    private void mirror(String source) {
+        node.apply(Commands.alterTopic(
+                orders.id(), Map.of(TopicConfigs.MIRROR_SOURCE, source), Set.of(), 0, false, List.of()));
+    }
+
+    private CompletableFuture<Void> copy(PartitionId id, List<ByteBuffer> batches) {
+        return handler.copy(id, SOURCE, batches, 0);
+    }
+
+    private static ByteBuffer asCopy(ByteBuffer batch) {
+        return RecordBatch.of(batch).asCopy().buffer();
     }
 
     @Test

@@ -121,6 +121,22 @@ class TransactionCommandsTest {
     }
 
     @Test
+    void aHoldDelaysDecisionsButNotTheMarkersOfEarlierOnes() {
+        TransactionChange decision = TransactionChanges.decide("next", 1, (short) 0, true, 0);
+        TransactionChange markers = TransactionChanges.finished("earlier", 1, Set.of(), true);
+        commands.hold();
+
+        commands.send(decision);
+        commands.send(markers);
+
+        assertThat(group.proposals.element().changes()).containsExactly(markers);
+        group.completeNext();
+        assertThat(group.proposals).isEmpty();
+        commands.release();
+        assertThat(group.proposals.element().changes()).containsExactly(decision);
+    }
+
+    @Test
     void aFailedEntryIsRefusedAndTheNextOneIsSent() {
         CompletableFuture<TransactionReply> first = begin(1);
         CompletableFuture<TransactionReply> second = begin(2);

@@ -143,6 +143,6 @@ public interface Admin {
     /** The API for users, ACLs, quotas and the security mode. */
     Security security();
 
-    /** Raw access to partitions, for backup and restore. */
+    /** Raw access to partitions, for backups and mirrors. */
     Copies copies();
 }

@@ -3,12 +3,14 @@ package io.raftlog.client.admin;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.model.PartitionId;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads and writes raw record batches for backup and restore, preserving offsets and timestamps. Futures fail with
+ * Reads and writes raw record batches for backups and mirrors, preserving offsets and timestamps. Futures fail with
  * {@link RefusedException} if a request was refused.
  *
  * <p>Thread-safe.
@@ -17,6 +19,14 @@ import java.util.concurrent.CompletableFuture;
 public interface Copies {
     /** An offset that a group has committed. */
     record CommittedOffset(PartitionId partition, long offset, String metadata) {}
+
+    /**
+     * The end of a partition.
+     *
+     * @param offset the high watermark
+     * @param openTransactions the first offset of each open transaction, by producer id
+     */
+    record End(long offset, Map<Long, Long> openTransactions) {}
 
     /** Lists all topics, ordered by name. Includes every topic whose creation was acknowledged before this call. */
     CompletableFuture<List<Topic>> topics();
@@ -37,22 +47,35 @@ public interface Copies {
     /** Like {@link #read(PartitionId, long)}, but reads at most {@code maxBytes}, or one batch if that is larger. */
     CompletableFuture<ByteBuffer> read(PartitionId partition, long offset, int maxBytes);
 
-    /** Allocates a new producer id. */
-    CompletableFuture<Long> newProducerId();
+    /** Like {@link #endOffset}, with the transactions that are open there. */
+    CompletableFuture<End> end(PartitionId partition);
 
     /**
-     * Appends record batches that were {@linkplain #read read} from another log. Each batch keeps the number of offsets
-     * that it covers and its timestamps, regardless of the topic's settings.
+     * Appends batches of another log to a mirrored topic. Each keeps its offsets and its timestamps, regardless of the topic's
+     * settings. Fails with {@code COPY_REFUSED} if a batch does not begin at the end offset, which a retry of a successful
+     * request does too. After any failure, the batches before the refused one may have been appended.
      *
-     * <p>To make retries idempotent, all batches must carry the same {@linkplain #newProducerId new producer id} and
-     * consecutive sequence numbers, and only one request may be in flight.
-     *
-     * @param batches 1 to 1000 batches, at most 16 MiB
-     * @return the offset after the last batch
+     * @param source the topic's {@code mirror.source}
+     * @param batches up to 1000 batches without a producer id, at most 16 MiB
+     * @param logStartOffset the records below this offset are deleted after the append; 0 for none
      */
-    CompletableFuture<Long> append(PartitionId partition, List<ByteBuffer> batches);
+    CompletableFuture<Void> append(PartitionId partition, String source, List<ByteBuffer> batches, long logStartOffset);
 
-    /** Returns the committed offsets of a group, except those of deleted topics. */
+    /**
+     * Waits until every transaction that was decided before this call has its markers and its offsets. If two calls return the
+     * same fingerprint, no transaction was committed or aborted between them.
+     *
+     * @param topicIds the topics whose markers are waited for; empty for all
+     */
+    CompletableFuture<Long> awaitMarkers(List<UUID> topicIds);
+
+    /**
+     * Delays commits and aborts on all nodes that respond at once, for at most 5 s. Zero ends the delay. Only {@link
+     * #awaitMarkers} tells whether it was complete.
+     */
+    CompletableFuture<Void> holdTransactions(Duration timeout);
+
+    /** Returns the committed offsets of a group, except those of deleted topics; empty if there is no such group. */
     CompletableFuture<List<CommittedOffset>> offsets(String groupId);
 
     /**

@@ -54,6 +54,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -124,15 +125,7 @@ final class BrokerService {
                 BrokerGrpc.getFetchMethod(),
                 caller -> ServerCalls.asyncUnaryCall((request, out) ->
                         service.fetch(caller, request, (ServerCallStreamObserver<FetchResponse>) out)));
-        endpoints.unary(
-                BrokerGrpc.getAppendCopiesMethod(),
-                // Appending copied batches bypasses the topic's limits, so it needs the ALTER permission as well as
-                // WRITE.
-                request -> service.withOwners(
-                        request.getBatchesList(),
-                        WRITE.topic(topicId(request.getPartition())),
-                        ALTER.topic(topicId(request.getPartition()))),
-                service::appendCopies);
+        endpoints.unary(BrokerGrpc.getAppendCopiesMethod(), BrokerService::copyPermissions, service::appendCopies);
         endpoints.unary(
                 BrokerGrpc.getListOffsetsMethod(),
                 /* requiresReadyNode= */ true,
@@ -167,6 +160,14 @@ final class BrokerService {
                 ? withOwners(request.getBatchesList(), topic)
                 : withOwners(
                         request.getBatchesList(), topic, TransactionHandler.permission(request.getTransactionalId()));
+    }
+
+    /** Copies bypass the topic's limits, so they need ALTER as well as WRITE. */
+    private static List<Permission> copyPermissions(AppendCopiesRequest request) {
+        UUID topic = topicId(request.getPartition());
+        return request.getLogStartOffset() > 0
+                ? List.of(WRITE.topic(topic), ALTER.topic(topic), DELETE.records(new Resource.TopicId(topic)))
+                : List.of(WRITE.topic(topic), ALTER.topic(topic));
     }
 
     /**
@@ -212,10 +213,10 @@ final class BrokerService {
         return handlers.produce()
                 .copy(
                         Protos.partitionId(request.getPartition()),
-                        api.authorizer().owner(caller),
-                        buffers(request.getBatchesList()))
-                .thenApply(next ->
-                        AppendCopiesResponse.newBuilder().setNextOffset(next).build());
+                        request.getSource(),
+                        buffers(request.getBatchesList()),
+                        request.getLogStartOffset())
+                .thenApply(appended -> AppendCopiesResponse.getDefaultInstance());
     }
 
     private void fetch(Caller caller, FetchRequest request, ServerCallStreamObserver<FetchResponse> call) {
@@ -341,9 +342,13 @@ final class BrokerService {
             case POSITION_NOT_SET ->
                 throw RequestException.invalid("a position is missing: earliest, latest or timestamp");
         };
+        PartitionId id = Protos.partitionId(entry.getPartition());
+        boolean withTransactions = entry.hasHighWatermark() && view.allows(READ.topic(id.topicId()));
         return handlers.listOffsets()
-                .handle(Protos.partitionId(entry.getPartition()), position)
+                .handle(id, position)
                 .thenApply(found -> listed.setOffset(found.offset())
+                        .putAllOpenTransactions(
+                                withTransactions ? handlers.listOffsets().openTransactions(id) : Map.of())
                         .setTimestamp(found.timestamp())
                         .build())
                 .exceptionally(failure -> listed.setError(Protos.error(RequestException.unwrap(failure)))

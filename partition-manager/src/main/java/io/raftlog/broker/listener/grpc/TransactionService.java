@@ -1,6 +1,7 @@
 package io.raftlog.broker.listener.grpc;
 
 import static io.raftlog.broker.access.Permission.Operation.ALTER;
+import static io.raftlog.broker.access.Permission.Operation.CLUSTER_ACTION;
 import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
 import io.raftlog.broker.access.Permission;
@@ -49,6 +50,16 @@ final class TransactionService {
                     }
                     return transactions.abort(request);
                 });
+        endpoints.unary(TransactionsGrpc.getHoldTransactionsMethod(), request -> List.of(), (caller, request) -> {
+            // A backup's user may have ClusterAction, which allows far less than Alter.
+            Permission needed = api.view(caller).allows(ALTER.cluster()) ? ALTER.cluster() : CLUSTER_ACTION.cluster();
+            RequestException.throwIfPresent(api.admit(caller, "HoldTransactions", needed));
+            return transactions.hold(request);
+        });
+        endpoints.unary(
+                TransactionsGrpc.getAwaitMarkersMethod(),
+                request -> List.of(),
+                (caller, request) -> transactions.awaitMarkers(request));
     }
 
     /** The owner of a transactional id may abort its transaction, and so may an operator. */

@@ -81,7 +81,7 @@ final class KafkaErrors {
             case INVALID_PLACEMENT, UNKNOWN_NODE -> Errors.INVALID_REPLICA_ASSIGNMENT;
             case CHANGE_IN_PROGRESS -> Errors.REASSIGNMENT_IN_PROGRESS;
             case OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
-            case LIMIT_EXCEEDED, NODE_IN_USE -> Errors.POLICY_VIOLATION;
+            case LIMIT_EXCEEDED, NODE_IN_USE, TOPIC_MIRRORED -> Errors.POLICY_VIOLATION;
             case NOT_LEADER, REPLICA_NOT_HERE, NOT_READY -> Errors.NOT_LEADER_OR_FOLLOWER;
             // The outcome is unknown, so use an error after which librdkafka reports the records as "possibly
             // persisted".
@@ -125,6 +125,7 @@ final class KafkaErrors {
                     OFFSET_WOULD_GO_BACK,
                     NOTHING_TO_UNDO,
                     PLAN_OUTDATED,
+                    COPY_REFUSED,
                     LOGIN_UNAVAILABLE,
                     TLS_HANDSHAKE_FAILED,
                     CERTIFICATE_UNUSABLE,

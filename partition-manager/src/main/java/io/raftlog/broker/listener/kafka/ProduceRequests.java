@@ -308,7 +308,7 @@ final class ProduceRequests {
         Errors error = error(refusal.code(), batch, version);
         response.setErrorCode(error.code());
         if (version >= HAS_MESSAGE) {
-            response.setErrorMessage(refusal.message())
+            response.setErrorMessage(KafkaErrors.message(refusal))
                     .setRecordErrors(refusal.recordErrors().stream()
                             .map(record -> new BatchIndexAndErrorMessage()
                                     .setBatchIndex(record.index())

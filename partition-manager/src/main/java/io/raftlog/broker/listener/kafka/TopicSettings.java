@@ -56,7 +56,7 @@ final class TopicSettings implements ConfigResources {
         Map<String, String> ofCluster = backend.metadata().image().topicDefaults();
         return DEFINITIONS.configKeys().values().stream()
                 .filter(key -> set.containsKey(key.name)
-                        || !(key.internalConfig || key.name.equals(TopicConfigs.LEADER_RACKS)))
+                        || !(key.internalConfig || TopicConfigs.NOT_IN_KAFKA.contains(key.name)))
                 .sorted(Comparator.comparing(key -> key.name))
                 .map(key -> setting(key, set.containsKey(key.name), values, ofCluster.get(key.name), defaults))
                 .toList();

@@ -3,7 +3,6 @@ package io.raftlog.tools.backup;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.Copies.CommittedOffset;
-import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.FileTree;
 import io.raftlog.metadata.TopicConfigs;
@@ -14,6 +13,11 @@ import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.GroupOffset;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
+import io.raftlog.tools.mirror.AccessCopy;
+import io.raftlog.tools.mirror.Refusals;
+import io.raftlog.tools.mirror.Span;
+import io.raftlog.tools.mirror.TopicSettings;
+import io.raftlog.tools.mirror.Workers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,13 +29,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /**
- * Creates a backup of a running cluster. The groups' committed offsets are read first, and then each partition is
- * copied up to its current end. As a result, no committed offset is ahead of the copied records, and the backup
- * contains every record that was acknowledged before it began.
+ * Creates a backup of a running cluster. It copies the partitions up to their ends, takes a {@link Moment}, and copies the little
+ * that was written until then. The moment comes last, so that compaction has no time to remove a record that it needs.
  *
  * <p>Confined to one thread, except that partitions are copied in parallel.
  */
@@ -49,6 +54,8 @@ public final class Backup {
 
     private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(10);
 
+    private static final int MAX_MOMENTS = 3;
+
     private final RaftlogClient client;
     private final Copies copies;
     private final Instant startTime = Instant.now();
@@ -57,6 +64,7 @@ public final class Backup {
     private final Set<String> selectedTopics;
     private final Listener listener;
     private final Map<PartitionId, Partition> finished = new ConcurrentHashMap<>();
+    private final Map<PartitionId, PartitionCopy> started = new ConcurrentHashMap<>();
     private final Set<Topic> deleted = ConcurrentHashMap.newKeySet();
     private List<Topic> topics = List.of();
     private long lastCheckpointNanos = System.nanoTime();
@@ -98,7 +106,14 @@ public final class Backup {
             for (Partition partition : topic.partitions()) {
                 for (RecordFile file : partition.files()) {
                     Path files = BackupFolder.of(backup, topic.name(), partition.partition());
-                    file.read(files, batch -> file.invalid(files, batch).ifPresent(refusals::addInvalidBatch));
+                    file.read(files, batch -> {
+                        if (Span.of(batch).validated() instanceof Span.Invalid invalid) {
+                            refusals.add(
+                                    files.resolve(file.name()) + ": the batch with offsets " + batch.baseOffset()
+                                            + " to " + batch.lastOffset() + " is invalid: " + invalid.reason(),
+                                    "restore --skip-invalid-batches leaves the offsets of invalid batches empty");
+                        }
+                    });
                 }
             }
         }
@@ -107,20 +122,11 @@ public final class Backup {
     }
 
     private Result run(Optional<AccessCopy> access) throws Exception {
-        Map<String, List<CommittedOffset>> offsets = offsets();
         Map<String, Map<String, String>> groupConfigs = Workers.await(copies.groupConfigs());
-        topics = Workers.await(copies.topics()).stream()
-                .filter(topic -> selectedTopics.isEmpty() || selectedTopics.contains(topic.name()))
-                .map(Backup::withoutRecords)
-                .toList();
-        List<Callable<Void>> tasks = new ArrayList<>();
-        for (Topic topic : topics) {
-            for (Partition partition : topic.partitions()) {
-                tasks.add(() -> copy(topic, partition.partition()));
-            }
-        }
+        Moment moment;
         try {
-            Workers.run(tasks);
+            copyAll(Moment.topics(copies, selectedTopics), Map.of());
+            moment = copyToMoment();
         } catch (Exception e) {
             try {
                 checkpoint();
@@ -129,12 +135,84 @@ public final class Backup {
             }
             throw e;
         }
-        Manifest all = manifest(groups(offsets), groupConfigs, access);
+        Manifest all = manifest(groups(moment.offsets()), groupConfigs, access);
         Manifest manifest = selectedTopics.isEmpty() ? all : all.only(selectedTopics);
         for (Topic topic : deleted) {
-            FileTree.delete(BackupFolder.of(target, topic.name()));
+            if (manifest.topics().stream().noneMatch(kept -> kept.name().equals(topic.name()))) {
+                FileTree.delete(BackupFolder.of(target, topic.name()));
+            }
         }
         return new Result(folder.complete(target, manifest), manifest);
+    }
+
+    /** Takes another moment while compaction has passed the last one. Each leaves less to copy. */
+    private Moment copyToMoment() throws Exception {
+        for (int attempt = 1; ; attempt++) {
+            Moment moment = Moment.take(client.admin(), selectedTopics);
+            Set<PartitionId> withGaps = copyAll(moment.topics(), moment.ends());
+            List<String> overtaken = new ArrayList<>();
+            for (Topic topic : topics) {
+                if (topic.compacted() && !deleted.contains(topic) && isCompactedBeyond(topic, moment, withGaps)) {
+                    overtaken.add(topic.name());
+                }
+            }
+            if (overtaken.isEmpty() || attempt == MAX_MOMENTS) {
+                overtaken.forEach(
+                        topic -> listener.warn(
+                                topic
+                                        + " is compacted, and written faster than it is copied: the backup may lack keys that were written meanwhile; raise --max-rate"));
+                return moment;
+            }
+        }
+    }
+
+    /** Whether a record that the moment lacks may have replaced one that it needs. */
+    private boolean isCompactedBeyond(Topic topic, Moment moment, Set<PartitionId> withGaps) throws Exception {
+        if (withGaps.stream().noneMatch(id -> id.topicId().equals(topic.id()))) {
+            return false;
+        }
+        return Workers.await(client.admin().compaction(topic.name())).replicas().stream()
+                .anyMatch(replica -> {
+                    var id = new PartitionId(topic.id(), replica.partition());
+                    Copies.End end = moment.ends().get(id);
+                    return end != null
+                            && withGaps.contains(id)
+                            && replica.firstDirtyOffset()
+                                    > end.openTransactions().values().stream().reduce(end.offset(), Math::min);
+                });
+    }
+
+    /**
+     * Copies the partitions of these topics, which replace the earlier ones.
+     *
+     * @param ends where each partition ends in the backup; by default at its current end
+     * @return the partitions in which offsets were without a record
+     */
+    private Set<PartitionId> copyAll(List<io.raftlog.client.admin.Topic> current, Map<PartitionId, Copies.End> ends)
+            throws Exception {
+        Set<UUID> ids = current.stream().map(io.raftlog.client.admin.Topic::id).collect(Collectors.toSet());
+        for (Topic topic : topics) {
+            if (!ids.contains(topic.id())) {
+                leaveOut(topic);
+                FileTree.delete(BackupFolder.of(target, topic.name()));
+            }
+        }
+        topics = current.stream().map(Backup::withoutRecords).toList();
+        Set<PartitionId> withGaps = ConcurrentHashMap.newKeySet();
+        List<Callable<Void>> tasks = new ArrayList<>();
+        for (Topic topic : topics) {
+            for (Partition partition : topic.partitions()) {
+                var id = new PartitionId(topic.id(), partition.partition());
+                tasks.add(() -> {
+                    if (copy(topic, id, Optional.ofNullable(ends.get(id)))) {
+                        withGaps.add(id);
+                    }
+                    return null;
+                });
+            }
+        }
+        Workers.run(tasks);
+        return withGaps;
     }
 
     private static Topic withoutRecords(io.raftlog.client.admin.Topic topic) {
@@ -150,42 +228,38 @@ public final class Backup {
                 topic.effectiveConfigs().getOrDefault("cleanup.policy", "").contains("compact"),
                 configsOf(topic),
                 topic.partitions().stream()
-                        .map(partition -> new Partition(partition.partition(), 0, 0, List.of()))
+                        .map(partition -> new Partition(partition.partition(), 0, 0, List.of(), List.of()))
                         .toList());
     }
 
-    private Map<String, List<CommittedOffset>> offsets() throws Exception {
-        Map<String, List<CommittedOffset>> offsets = new HashMap<>();
-        for (GroupListing group : Workers.await(client.admin().listGroups())) {
-            try {
-                offsets.put(group.groupId(), Workers.await(copies.offsets(group.groupId())));
-            } catch (RaftlogException e) {
-                if (e.code() != ErrorCode.UNKNOWN_GROUP) {
-                    throw e;
-                }
-            }
-        }
-        return offsets;
-    }
-
-    private Void copy(Topic topic, int number) throws Exception {
-        PartitionId id = new PartitionId(topic.id(), number);
-        Path directory = BackupFolder.create(target, topic.name(), number);
+    /** Returns the result of {@link PartitionCopy#copyTo}. */
+    private boolean copy(Topic topic, PartitionId id, Optional<Copies.End> end) throws Exception {
         try {
-            new PartitionCopy(copies, id, topic.name() + "/" + number, directory, listener, files -> {
-                        finished.put(id, files);
-                        maybeCheckpoint();
-                    })
-                    .run(topic.compacted(), first -> folder.link(topic, number, first, directory));
+            PartitionCopy copy = started.get(id);
+            if (copy != null) {
+                return copy.copyTo(end.isPresent() ? end.get() : Workers.await(copies.end(id)));
+            }
+            Path directory = BackupFolder.create(target, topic.name(), id.partition());
+            copy = new PartitionCopy(copies, id, topic.name() + "/" + id.partition(), directory, listener, files -> {
+                finished.put(id, files);
+                maybeCheckpoint();
+            });
+            long current = copy.begin(first -> folder.link(topic, id.partition(), first, directory));
+            started.put(id, copy);
+            return copy.copyTo(end.orElse(new Copies.End(current, Map.of())));
         } catch (RaftlogException e) {
             if (e.code() != ErrorCode.UNKNOWN_TOPIC) {
                 throw e;
             }
-            if (deleted.add(topic)) {
-                listener.warn("topic " + topic.name() + " was deleted meanwhile, and is not in the backup");
-            }
+            leaveOut(topic);
+            return false;
         }
-        return null;
+    }
+
+    private void leaveOut(Topic topic) {
+        if (deleted.add(topic)) {
+            listener.warn("topic " + topic.name() + " was deleted meanwhile, and is not in the backup");
+        }
     }
 
     private synchronized void maybeCheckpoint() throws IOException {
@@ -243,10 +317,10 @@ public final class Backup {
      * A topic's own settings, and those that it inherits from the cluster's defaults. Without these, a topic that kept
      * its records for ever would lose them to the retention of the cluster that restores it.
      */
-    static Map<String, String> configsOf(io.raftlog.client.admin.Topic topic) {
+    private static Map<String, String> configsOf(io.raftlog.client.admin.Topic topic) {
         Map<String, String> inherited = new HashMap<>(topic.effectiveConfigs());
-        TopicConfigs.effective(Map.of(), topic.replicationFactor(), Map.of()).forEach(inherited::remove);
-        inherited.remove("segment.bytes"); // Its default is a setting of the nodes.
+        inherited.keySet().retainAll(TopicSettings.DEFAULTS.keySet());
+        TopicSettings.DEFAULTS.forEach(inherited::remove);
         return TopicConfigs.inherit(topic.configs(), inherited);
     }
 }

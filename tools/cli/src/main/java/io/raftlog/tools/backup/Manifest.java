@@ -2,8 +2,10 @@ package io.raftlog.tools.backup;
 
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.Json;
+import io.raftlog.tools.mirror.AccessCopy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +70,11 @@ public record Manifest(
         }
 
         public long records() {
-            return files().mapToLong(RecordFile::records).sum();
+            return files().mapToLong(RecordFile::records).sum()
+                    - partitions.stream()
+                            .flatMap(partition -> partition.openTransactions().stream())
+                            .mapToLong(OpenTransaction::records)
+                            .sum();
         }
 
         public long bytes() {
@@ -86,10 +92,34 @@ public record Manifest(
      * @param first the log start offset
      * @param end the offset after the last record
      * @param files the record files, in the order of their offsets
+     * @param openTransactions the transactions that were open at the backup's moment; absent from old backups
      */
-    public record Partition(int partition, long first, long end, List<RecordFile> files) {
+    public record Partition(
+            int partition,
+            long first,
+            long end,
+            List<RecordFile> files,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) List<OpenTransaction> openTransactions) {
         public Partition {
             files = List.copyOf(files);
+            openTransactions = List.copyOf(openTransactions);
+        }
+
+        /** Whether a batch of the files was committed only after the backup's moment. */
+        boolean isUncommitted(RecordBatch batch) {
+            return openTransactions.stream().anyMatch(transaction -> transaction.includes(batch));
+        }
+    }
+
+    /**
+     * A transaction that a restore leaves out. The files have its records, if it was committed later, so that the next backup
+     * can share them.
+     *
+     * @param records the number of its records in the files
+     */
+    public record OpenTransaction(long producerId, long firstOffset, long records) {
+        boolean includes(RecordBatch batch) {
+            return batch.isTransactional() && batch.producerId() == producerId && batch.baseOffset() >= firstOffset;
         }
     }
 

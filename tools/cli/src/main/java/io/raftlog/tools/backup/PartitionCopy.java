@@ -7,7 +7,9 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
 import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.backup.Manifest.OpenTransaction;
 import io.raftlog.tools.backup.Manifest.Partition;
+import io.raftlog.tools.mirror.Workers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -18,10 +20,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the records of one partition into files, at least up to the end offset that the partition had when the copy
- * began.
+ * Copies the records of one partition into files: first up to its current end, and then up to the backup's {@link Moment}.
  *
- * <p>Confined to one thread.
+ * <p>Confined to one thread at a time.
  */
 final class PartitionCopy {
     /** Reuses the files of an earlier backup, so that their records need not be copied again. */
@@ -44,12 +45,6 @@ final class PartitionCopy {
     /** The number of consecutive empty reads after which a warning is printed. Each such read takes half a second. */
     private static final int EMPTY_READS_BEFORE_WARNING = 10;
 
-    /**
-     * The maximum number of extra passes that copy a compacted partition up to its latest end offset. Without a limit,
-     * the copy would never end if producers write faster than it reads.
-     */
-    private static final int MAX_EXTENSIONS = 8;
-
     private final Copies copies;
     private final PartitionId id;
     private final String name;
@@ -61,6 +56,7 @@ final class PartitionCopy {
     private long first;
     private long next;
     private long records;
+    private List<OpenTransaction> open = new ArrayList<>();
 
     /** @param name the partition name to use in messages */
     PartitionCopy(
@@ -73,28 +69,36 @@ final class PartitionCopy {
         this.progress = progress;
     }
 
-    void run(boolean compacted, Linker linker) throws Exception {
+    /** Takes over the files of an earlier backup, and returns the partition's end offset. */
+    long begin(Linker linker) throws Exception {
         first = Workers.await(copies.firstOffset(id));
         long end = Workers.await(copies.endOffset(id));
         files.addAll(linker.from(first));
         unlinkDiverged(end);
         next = files.isEmpty() ? first : files.get(files.size() - 1).end();
+        return end;
+    }
+
+    /**
+     * Copies the records up to an end, and waits for the transactions that are open there.
+     *
+     * @return whether offsets were without a record, so that compaction may have replaced it with a later one
+     */
+    boolean copyTo(Copies.End end) throws Exception {
+        open = new ArrayList<>();
+        end.openTransactions()
+                .forEach((producerId, firstOffset) -> open.add(new OpenTransaction(producerId, firstOffset, 0)));
+        long missingBefore = next - records;
         try {
-            boolean overtaken = copyTo(end) && compacted;
-            for (int i = 0; overtaken && i < MAX_EXTENSIONS; i++) {
-                overtaken = copyTo(Workers.await(copies.endOffset(id)));
-            }
-            if (overtaken) {
-                listener.warn(
-                        name + " is compacted, and written faster than it is copied: the backup may lack keys that"
-                                + " were written meanwhile; raise --max-rate");
-            }
+            readTo(end.offset());
             finishFile();
         } finally {
             if (writer != null) {
                 writer.discard();
+                writer = null;
             }
         }
+        return next - records > missingBefore;
     }
 
     /**
@@ -127,27 +131,17 @@ final class PartitionCopy {
         }
     }
 
-    /**
-     * Copies the records up to {@code end}.
-     *
-     * @return whether compaction may have replaced an unread record with a newer one beyond {@code end}. This is
-     *     possible only if the copy took several reads and found a gap in the offsets
-     */
-    private boolean copyTo(long end) throws Exception {
-        long missingBefore = next - records;
-        int reads = 0;
+    private void readTo(long end) throws Exception {
         int emptyReads = 0;
         while (next < end) {
             ByteBuffer read = read();
-            reads += read.hasRemaining() ? 1 : 0;
-            write(read);
+            write(read, end);
             listener.onRead(read.remaining());
             emptyReads = read.hasRemaining() ? 0 : emptyReads + 1;
             if (emptyReads == EMPTY_READS_BEFORE_WARNING) {
                 listener.warn(name + ": waiting for a transaction to end");
             }
         }
-        return reads > 1 && next - records > missingBefore;
     }
 
     private ByteBuffer read() throws Exception {
@@ -164,19 +158,22 @@ final class PartitionCopy {
         }
     }
 
-    private void write(ByteBuffer read) throws IOException {
+    private void write(ByteBuffer read, long end) throws IOException {
         for (RecordBatch batch : RecordBatches.in(read)) {
             if (!batch.crcMatches()) {
                 throw CommandFailure.of(
                         ErrorCode.CORRUPT_BATCH, name + ": the leader sent " + batch + " with a wrong checksum");
             }
-            if (batch.nextOffset() > next) {
+            if (batch.nextOffset() > next && batch.baseOffset() < end) {
                 // An empty batch is not written to the backup. It only advances the offset.
                 if (batch.count() > 0) {
                     fileFor(batch).write(batch);
                     records += batch.count();
+                    open.replaceAll(each -> each.includes(batch)
+                            ? new OpenTransaction(each.producerId(), each.firstOffset(), each.records() + batch.count())
+                            : each);
                 }
-                next = batch.nextOffset();
+                next = batch.count() > 0 ? batch.nextOffset() : Math.min(end, batch.nextOffset());
             }
         }
     }
@@ -196,6 +193,6 @@ final class PartitionCopy {
             writer.close();
             writer = null;
         }
-        progress.reached(new Partition(id.partition(), first, next, files));
+        progress.reached(new Partition(id.partition(), first, next, files, open));
     }
 }

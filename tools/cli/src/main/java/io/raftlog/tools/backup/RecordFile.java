@@ -1,9 +1,7 @@
 package io.raftlog.tools.backup;
 
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
-import io.raftlog.record.RecordBatchValidator;
 import io.raftlog.tools.admin.output.CommandFailure;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -11,12 +9,14 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.zip.CRC32C;
-import java.util.zip.CheckedInputStream;
 
 /**
  * A file with record batches of one partition, in the format of Kafka's segments.
@@ -31,6 +31,8 @@ import java.util.zip.CheckedInputStream;
 public record RecordFile(long first, long end, long records, long bytes, long newest, long crc32c) {
     /** The size of a batch's base offset and length fields, which are not counted in the batch's length. */
     private static final int LOG_OVERHEAD = Long.BYTES + Integer.BYTES;
+
+    private static final int BUFFER_BYTES = 1 << 20;
 
     /** Receives the batches of a file in order. */
     interface Sink {
@@ -55,51 +57,67 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
         }
     }
 
-    /** Validates each batch and passes it to the sink. The checksum of the whole file is verified last. */
+    /** Passes each batch to the sink; see {@link Reader#read}. */
     void read(Path folder, Sink sink) throws Exception {
-        Path file = BackupFolder.child(folder, name());
-        CRC32C crc = new CRC32C();
-        try (var in = new DataInputStream(
-                new CheckedInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 20), crc))) {
-            long next = first;
-            long remaining = bytes;
-            while (remaining > 0) {
-                ByteBuffer prefix = ByteBuffer.wrap(in.readNBytes(LOG_OVERHEAD));
-                int length = prefix.remaining() < LOG_OVERHEAD ? -1 : prefix.getInt(Long.BYTES);
-                if (length < 0 || length > RecordBatch.MAX_BYTES) {
-                    throw damaged(file, "no batch follows offset " + next);
-                }
-                ByteBuffer bytes = ByteBuffer.allocate(LOG_OVERHEAD + length).put(prefix);
-                in.readFully(bytes.array(), LOG_OVERHEAD, length);
-                RecordBatch batch = RecordBatch.of(bytes.rewind());
-                if (!batch.crcMatches() || batch.baseOffset() < next) {
-                    throw damaged(file, batch + " does not follow offset " + next + " or has a wrong checksum");
-                }
-                next = batch.nextOffset();
-                remaining -= batch.sizeInBytes();
+        for (Reader reader = new Reader(folder); !reader.isAtEnd(); ) {
+            for (RecordBatch batch : reader.read(BUFFER_BYTES)) {
                 sink.accept(batch);
             }
-            if (in.read() >= 0 || next != end || crc.getValue() != crc32c) {
-                throw damaged(file, "its checksum does not match");
-            }
-        } catch (EOFException e) {
-            throw damaged(file, "it is truncated");
-        } catch (CorruptBatchException e) {
-            throw damaged(file, String.valueOf(e.getMessage()));
         }
     }
 
-    /**
-     * Validates the records of a batch whose checksum is correct. Returns why a cluster would refuse the batch, or
-     * empty if it is valid.
-     */
-    Optional<String> invalid(Path folder, RecordBatch batch) {
-        return RecordBatchValidator.validateCopy(batch.writtenBy(0, (short) 0, 0))
-                .refusal()
-                // Ignore UNSUPPORTED_BATCH: a batch is not invalid just because this process cannot load its codec.
-                .filter(refusal -> refusal.code() != ErrorCode.UNSUPPORTED_BATCH)
-                .map(refusal -> folder.resolve(name()) + ": the batch with offsets " + batch.baseOffset() + " to "
-                        + batch.lastOffset() + " is invalid: " + refusal.message());
+    /** Reads the file from its beginning. It keeps no file open, because a restore has one for each partition. */
+    final class Reader {
+        private final Path file;
+        private final CRC32C crc = new CRC32C();
+        private long position;
+        private long next = first;
+
+        Reader(Path folder) {
+            this.file = BackupFolder.child(folder, name());
+        }
+
+        boolean isAtEnd() {
+            return position >= bytes;
+        }
+
+        /** Returns the next batches, of about this size. The checksum of the whole file is verified with the last ones. */
+        List<RecordBatch> read(int maxBytes) throws IOException {
+            List<RecordBatch> batches = new ArrayList<>();
+            try (FileChannel channel = FileChannel.open(file)) {
+                var in = new DataInputStream(
+                        new BufferedInputStream(Channels.newInputStream(channel.position(position)), 64 << 10));
+                for (long limit = Math.min(bytes, position + maxBytes); position < limit; ) {
+                    batches.add(readBatch(in));
+                }
+                if (isAtEnd() && (in.read() >= 0 || next != end || crc.getValue() != crc32c)) {
+                    throw damaged(file, "its checksum does not match");
+                }
+                return batches;
+            } catch (EOFException e) {
+                throw damaged(file, "it is truncated");
+            } catch (CorruptBatchException e) {
+                throw damaged(file, String.valueOf(e.getMessage()));
+            }
+        }
+
+        private RecordBatch readBatch(DataInputStream in) throws IOException {
+            ByteBuffer prefix = ByteBuffer.wrap(in.readNBytes(LOG_OVERHEAD));
+            int length = prefix.remaining() < LOG_OVERHEAD ? -1 : prefix.getInt(Long.BYTES);
+            if (length < 0 || length > RecordBatch.MAX_BYTES) {
+                throw damaged(file, "no batch follows offset " + next);
+            }
+            ByteBuffer whole = ByteBuffer.allocate(LOG_OVERHEAD + length).put(prefix);
+            in.readFully(whole.array(), LOG_OVERHEAD, length);
+            RecordBatch batch = RecordBatch.of(whole.rewind());
+            if (!batch.crcMatches() || batch.baseOffset() < next) {
+                throw damaged(file, batch + " does not follow offset " + next + " or has a wrong checksum");
+            }
+            crc.update(whole.array());
+            next = batch.nextOffset();
+            position += batch.sizeInBytes();
+            return batch;
+        }
     }
 
     private static CommandFailure damaged(Path file, String reason) {

@@ -3,47 +3,38 @@ package io.raftlog.tools.backup;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.ClusterDescription;
-import io.raftlog.client.admin.Copies;
-import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.admin.GroupListing;
-import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.metadata.TopicConfigs;
-import io.raftlog.model.PartitionId;
-import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
-import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Group;
-import io.raftlog.tools.backup.Manifest.GroupOffset;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
+import io.raftlog.tools.mirror.AccessCopy;
+import io.raftlog.tools.mirror.Mirror;
+import io.raftlog.tools.mirror.Promotion;
+import io.raftlog.tools.mirror.Refusals;
+import io.raftlog.tools.mirror.TopicPlan;
+import io.raftlog.tools.mirror.Workers;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.UUID;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 
 /**
- * Restores a backup to a cluster on which the backup's topics do not exist yet. Records keep their original offsets, so
- * committed offsets remain valid. If the cluster refuses a topic, partition or group, the rest is still restored.
+ * Restores a backup: a {@link Mirror} from its folder, followed by a promotion. So a topic refuses producers until it is
+ * complete. If the cluster refuses a topic, partition or group, the rest is still restored.
  *
  * <p>Confined to one thread.
  */
@@ -75,25 +66,17 @@ public final class Restore {
      * How a topic will be restored.
      *
      * @param name the topic's name on the cluster
-     * @param retention how long the topic keeps records; zero if unlimited
      * @param expiredBytes the size of the files whose records are all past the retention
      */
-    public record TopicPlan(Topic topic, String name, int replicas, Duration retention, long expiredBytes) {}
+    public record Planned(Topic topic, String name, int replicas, long expiredBytes) {}
 
-    /**
-     * The maximum size of one offset commit. A limit is needed because the group coordinator writes each commit as a
-     * single batch.
-     */
-    private static final int MAX_COMMIT_BYTES = 256 << 10;
-
-    /** An upper estimate of the bytes that one committed offset takes in a commit, not counting its strings. */
-    private static final int OFFSET_BYTES = 100;
+    private static final String RENAME = "--rename OLD=NEW gives a topic another name";
 
     private final RaftlogClient client;
     private final Path backup;
     private final Manifest manifest;
     private final Options options;
-    private final Refusals refusals = new Refusals();
+    private Refusals refusals = new Refusals();
 
     /**
      * Reads the manifest of the backup to restore.
@@ -139,31 +122,48 @@ public final class Restore {
     /**
      * Returns the topics that would be restored, and changes nothing. {@link #requireNoRefusals} reports the topics
      * that the cluster refuses.
+     *
+     * @param warnings gets the settings that are left out
      */
-    public List<TopicPlan> plan() throws Exception {
+    public List<Planned> plan(Consumer<String> warnings) throws Exception {
         requireFiles();
         ClusterDescription cluster = Workers.await(client.admin().describeCluster());
         requireNewestLevel(cluster);
         requireNoMembers();
-        Set<String> existing = Workers.await(client.admin().copies().topics()).stream()
-                .map(io.raftlog.client.admin.Topic::name)
-                .collect(Collectors.toSet());
-        List<TopicPlan> planned = new ArrayList<>();
-        for (Topic topic : manifest.topics()) {
-            int replicas = options.replicas() > 0
-                    ? options.replicas()
-                    : oddAtMost(Math.min(topic.replicas(), cluster.nodes().size()));
-            if (existing.contains(nameOf(topic))) {
-                if (!options.resume()) {
-                    throw exists(nameOf(topic));
-                }
-                planned.add(new TopicPlan(topic, nameOf(topic), replicas, Duration.ZERO, 0));
-            } else {
-                create(topic, replicas, ChangeMode.DRY_RUN)
-                        .ifPresent(created -> planned.add(planned(topic, replicas, created)));
+        Set<String> names = manifest.topics().stream().map(this::nameOf).collect(Collectors.toSet());
+        for (io.raftlog.client.admin.Topic topic :
+                Workers.await(client.admin().copies().topics())) {
+            if (names.contains(topic.name()) && !options.resume()) {
+                throw exists(topic.name());
             }
         }
-        return planned;
+        Map<String, Topic> topics = manifest.topics().stream().collect(Collectors.toMap(Topic::name, topic -> topic));
+        try (Mirror mirror = mirror(warnings::accept)) {
+            Mirror.Plan plan = mirror.plan(refusals);
+            plan.notes().forEach(warnings);
+            return plan.topics().stream()
+                    .map(each -> planned(
+                            Objects.requireNonNull(topics.get(each.source().name())), each))
+                    .toList();
+        }
+    }
+
+    private Mirror mirror(Mirror.Listener listener) throws Exception {
+        int nodes = Workers.await(client.admin().describeCluster()).nodes().size();
+        return new Mirror(
+                client,
+                new FolderSource(backup, manifest, nodes),
+                new Mirror.Options(
+                        Set.of(),
+                        options.renames(),
+                        options.replicas(),
+                        options.configs(),
+                        Mirror.Existing.CHECK,
+                        0,
+                        false,
+                        options.skipInvalidBatches(),
+                        /* keepSettings= */ false),
+                listener);
     }
 
     /** The users, ACLs and quotas that are restored; empty if there are none. */
@@ -181,63 +181,18 @@ public final class Restore {
 
     /** Fails if the cluster has refused a part of the plan. */
     public void requireNoRefusals() {
-        refusals.throwIfAny("the cluster refuses a part of the backup", "--apply restores the rest");
+        refusals.throwIfAny("the cluster refuses a part of the backup", RENAME, "--apply restores the rest");
     }
 
-    /** Creates the topic, or only validates it in a dry run. Returns empty if the cluster refuses the topic. */
-    private Optional<io.raftlog.client.admin.Topic> create(Topic topic, int replicas, ChangeMode mode)
-            throws Exception {
-        var created = refusals.attempt(
-                "topic " + topic.name(),
-                () -> Workers.await(
-                        client.admin().createTopic(withoutClusterDefaults(newTopic(topic, replicas)), mode)));
-        if (created.isEmpty()) {
-            refusals.advise("--rename OLD=NEW gives a topic another name, --config KEY=VALUE another setting");
-        }
-        return created;
-    }
-
-    /** Overrides this cluster's defaults with the values that the topic had. They could delete or compact its records. */
-    private NewTopic withoutClusterDefaults(NewTopic topic) throws Exception {
-        var planned = Workers.await(client.admin().createTopic(topic, ChangeMode.DRY_RUN));
-        Map<String, String> builtIn = TopicConfigs.effective(Map.of(), planned.replicationFactor(), Map.of());
-        builtIn.keySet().retainAll(Backup.configsOf(planned).keySet());
-        return topic.withConfigs(TopicConfigs.inherit(topic.configs(), builtIn));
-    }
-
-    private static int oddAtMost(int count) {
-        return count % 2 == 0 ? count - 1 : count;
-    }
-
-    private NewTopic newTopic(Topic topic, int replicas) {
-        Map<String, String> configs = new HashMap<>(topic.configs());
-        // A backup may have values that its cluster stored without effect. Restore the ones that were in effect.
-        configs.computeIfPresent(
-                "max.message.bytes",
-                (key, value) -> TopicConfigs.checkHonoured(Map.of(key, value)).isEmpty()
-                        ? value
-                        : String.valueOf(RecordBatch.MAX_BYTES));
-        configs.entrySet()
-                .removeIf(config ->
-                        TopicConfigs.checkHonoured(Map.ofEntries(config)).isPresent());
-        configs.putAll(options.configs());
-        return NewTopic.of(nameOf(topic))
-                .withPartitions(topic.partitions().size())
-                .withReplicationFactor(replicas)
-                .withConfigs(configs);
-    }
-
-    private static TopicPlan planned(Topic topic, int replicas, io.raftlog.client.admin.Topic created) {
-        long retentionMs =
-                created.effectiveConfigs().getOrDefault("cleanup.policy", "").contains("delete")
-                        ? Long.parseLong(created.effectiveConfigs().getOrDefault("retention.ms", "-1"))
-                        : -1;
+    private static Planned planned(Topic topic, TopicPlan plan) {
+        long retentionMs = plan.settings().effective("cleanup.policy").contains(TopicConfigs.DELETE)
+                ? Long.parseLong(plan.settings().effective("retention.ms"))
+                : -1;
         long expired = Instant.now().toEpochMilli() - retentionMs;
-        return new TopicPlan(
+        return new Planned(
                 topic,
-                created.name(),
-                replicas,
-                Duration.ofMillis(Math.max(0, retentionMs)),
+                plan.name(),
+                plan.copy().replicationFactor(),
                 retentionMs < 0
                         ? 0
                         : topic.files()
@@ -298,95 +253,23 @@ public final class Restore {
     }
 
     /**
-     * Restores users, ACLs and quotas, creates the topics, writes their records, and restores the groups' offsets and
-     * settings. The ACLs come first, so that they apply from the first record on. Throws at the end if anything was
-     * refused, here or in {@link #plan}.
-     *
-     * @param onWritten called by several threads with the number of bytes of each append
-     * @param warnings called by several threads for each skipped batch, and for the notes of {@link #restoreAccess}
+     * Restores users, ACLs and quotas, then the topics, and then the groups' offsets and settings. The ACLs come first, so that
+     * they apply from the first record on. Throws at the end if anything was refused.
      */
-    public void apply(List<TopicPlan> planned, IntConsumer onWritten, Consumer<String> warnings) throws Exception {
-        restoreAccess(ChangeMode.APPLY).forEach(warnings);
-        Map<String, UUID> existing = Workers.await(client.admin().copies().topics()).stream()
-                .collect(Collectors.toMap(io.raftlog.client.admin.Topic::name, io.raftlog.client.admin.Topic::id));
-        long producerId = Workers.await(client.admin().copies().newProducerId());
-        Map<String, UUID> ids = new HashMap<>();
-        List<Callable<Void>> tasks = new ArrayList<>();
-        for (TopicPlan each : planned) {
-            Topic topic = each.topic();
-            UUID id = existing.containsKey(each.name())
-                    ? existing.get(each.name())
-                    : create(topic, each.replicas(), ChangeMode.APPLY)
-                            .map(io.raftlog.client.admin.Topic::id)
-                            .orElse(null);
-            if (id == null) {
-                continue;
-            }
-            ids.put(topic.name(), id);
-            for (Partition partition : topic.partitions()) {
-                var name = new TopicPartition(each.name(), partition.partition());
-                var restore = new PartitionRestore(
-                        client, new PartitionId(id, partition.partition()), name, producerId, onWritten);
-                Path files = BackupFolder.of(backup, topic.name(), partition.partition());
-                tasks.add(() -> {
-                    refusals.run(
-                            "partition " + name,
-                            () -> restore.run(partition, files, invalid -> shouldSkip(invalid, warnings)));
-                    return null;
-                });
-            }
+    public void apply(Mirror.Listener listener) throws Exception {
+        refusals = new Refusals(); // What the plan has found is found again.
+        restoreAccess(ChangeMode.APPLY).forEach(listener::warn);
+        try (Mirror mirror = mirror(listener)) {
+            Promotion.unmark(
+                    client.admin(),
+                    mirror.catchUp(refusals).stream()
+                            .filter(plan -> plan.action() == TopicPlan.Action.FOLLOW)
+                            .map(TopicPlan::name)
+                            .toList());
         }
-        Workers.run(tasks);
-        for (Group group : manifest.only(ids.keySet()).groups()) {
-            refusals.run("group \"" + Names.printable(group.id()) + "\"", () -> commit(group, ids));
-        }
-        setGroupConfigs();
         refusals.throwIfAny(
                 "the backup is restored, except for these parts",
-                "remove the cause, and complete the restore with --continue");
-    }
-
-    /**
-     * Restores the group configs. A group that already has configs on the cluster is skipped, because those configs are
-     * newer than the backup. The user may have set them to replace configs that the cluster refused.
-     */
-    private void setGroupConfigs() throws Exception {
-        Copies copies = client.admin().copies();
-        Map<String, Map<String, String>> missing = new TreeMap<>(manifest.groupConfigs());
-        missing.keySet().removeAll(Workers.await(copies.groupConfigs()).keySet());
-        for (var group : missing.entrySet()) {
-            refusals.run(
-                    "settings of group \"" + Names.printable(group.getKey()) + "\"",
-                    () -> Workers.await(copies.setGroupConfigs(group.getKey(), group.getValue())));
-        }
-    }
-
-    private boolean shouldSkip(String invalidBatch, Consumer<String> warnings) {
-        if (options.skipInvalidBatches()) {
-            warnings.accept("skipped " + invalidBatch);
-        } else {
-            refusals.addInvalidBatch(invalidBatch);
-            refusals.advise("a partition is restored up to its first invalid batch");
-        }
-        return options.skipInvalidBatches();
-    }
-
-    private void commit(Group group, Map<String, UUID> ids) throws Exception {
-        List<CommittedOffset> offsets = new ArrayList<>();
-        int bytes = 0;
-        for (GroupOffset each : group.offsets()) {
-            if (bytes > MAX_COMMIT_BYTES) {
-                Workers.await(client.admin().copies().commit(group.id(), offsets));
-                offsets = new ArrayList<>();
-                bytes = 0;
-            }
-            offsets.add(new CommittedOffset(
-                    new PartitionId(Objects.requireNonNull(ids.get(each.topic())), each.partition()),
-                    each.offset(),
-                    each.metadata()));
-            bytes += OFFSET_BYTES
-                    + (group.id() + each.topic() + each.metadata()).getBytes(StandardCharsets.UTF_8).length;
-        }
-        Workers.await(client.admin().copies().commit(group.id(), offsets));
+                RENAME,
+                "remove the cause, and complete the restore with --continue; an incomplete topic refuses producers until then");
     }
 }

@@ -219,7 +219,8 @@ class BackupFolderTest {
     }
 
     private static Topic topic(UUID id, boolean compacted, RecordFile... files) {
-        return new Topic("orders", id, 3, compacted, Map.of(), List.of(new Partition(0, 0, 300, List.of(files))));
+        return new Topic(
+                "orders", id, 3, compacted, Map.of(), List.of(new Partition(0, 0, 300, List.of(files), List.of())));
     }
 
     private static RecordFile file(long first, long end, long bytes) {

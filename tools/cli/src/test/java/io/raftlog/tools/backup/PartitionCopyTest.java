@@ -40,26 +40,22 @@ class PartitionCopyTest implements Backup.Listener {
     private long recoveredAt = Long.MAX_VALUE;
 
     @Test
-    void aKeyThatIsOverwrittenDuringTheCopyIsBackedUp() throws Exception {
+    void aCopyTellsThatARecordMayHaveBeenReplacedAndContinuesToALaterEnd() throws Exception {
+        IntStream.range(0, 5).forEach(this::write);
         afterEachRead = () -> {
             if (keysRead.size() == 1) {
                 write(2);
             }
         };
+        PartitionCopy copy = newCopy(partition -> {});
 
-        copy();
+        assertThat(copy.copyTo(new Copies.End(copy.begin(first -> List.of()), Map.of())))
+                .isTrue();
+        assertThat(keysRead).containsExactly(0, 1, 3, 4);
 
+        assertThat(copy.copyTo(new Copies.End(end, Map.of()))).isFalse();
         assertThat(keysRead).containsExactly(0, 1, 3, 4, 2);
         assertThat(warnings).isEmpty();
-    }
-
-    @Test
-    void aCopyThatCannotKeepUpEndsWithAWarning() throws Exception {
-        afterEachRead = () -> IntStream.of((int) end + 100, 2, 2).forEach(this::write);
-
-        copy();
-
-        assertThat(warnings).singleElement().asString().contains("t/0", "may lack keys");
     }
 
     /** Two earlier backups have copied the offsets 0 to 1 and 2 to 3. Then a recovery truncates the partition. */
@@ -67,15 +63,15 @@ class PartitionCopyTest implements Backup.Listener {
     @CsvSource({"4, 6, 2", "3, 6, 1", "3, 4, 1", "3, 3, 1", "2, 6, 1", "1, 6, 0", "0, 1, 0", "0, 0, 0"})
     void onlyFilesThatThePartitionStillHasAreReused(int kept, int newEnd, int reusedFiles) throws Exception {
         IntStream.range(0, 2).forEach(this::write);
-        List<RecordFile> earlier = copy(false, List.of()).files();
+        List<RecordFile> earlier = copy(List.of()).files();
         IntStream.range(2, 4).forEach(this::write);
-        earlier = copy(false, earlier).files();
+        earlier = copy(earlier).files();
         recoveredAt = kept;
         end = kept;
         keysByOffset.tailMap(end).clear();
         IntStream.range(kept, newEnd).forEach(this::write);
 
-        Manifest.Partition copied = copy(false, earlier);
+        Manifest.Partition copied = copy(earlier);
 
         List<ByteBuffer> batches = new ArrayList<>();
         for (RecordFile file : copied.files()) {
@@ -88,12 +84,14 @@ class PartitionCopyTest implements Backup.Listener {
         assertThat(folder.toFile().list()).hasSameSizeAs(copied.files());
     }
 
-    private void copy() throws Exception {
-        IntStream.range(0, 5).forEach(this::write);
-        copy(true, List.of());
+    private Manifest.Partition copy(List<RecordFile> linked) throws Exception {
+        List<Manifest.Partition> progress = new ArrayList<>();
+        PartitionCopy copy = newCopy(progress::add);
+        copy.copyTo(new Copies.End(copy.begin(first -> linked), Map.of()));
+        return progress.get(progress.size() - 1);
     }
 
-    private Manifest.Partition copy(boolean compacted, List<RecordFile> linked) throws Exception {
+    private PartitionCopy newCopy(PartitionCopy.Progress progress) {
         Copies cluster = (Copies) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {Copies.class},
@@ -104,9 +102,7 @@ class PartitionCopyTest implements Backup.Listener {
                     default -> throw new UnsupportedOperationException(method.getName());
                 });
         PartitionId id = new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0);
-        List<Manifest.Partition> progress = new ArrayList<>();
-        new PartitionCopy(cluster, id, "t/0", folder, this, progress::add).run(compacted, first -> linked);
-        return progress.get(progress.size() - 1);
+        return new PartitionCopy(cluster, id, "t/0", folder, this, progress);
     }
 
     private void write(int key) {

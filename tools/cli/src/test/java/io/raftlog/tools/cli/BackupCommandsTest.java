@@ -44,6 +44,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests backing up, deleting and restoring topics on a single-node cluster. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -185,7 +187,7 @@ class BackupCommandsTest {
         List<String> topics = List.of("named", "plain", "tuned");
         run("topic", "create", "named", "-p", "1");
         run("topic", "create", "plain", "-p", "1");
-        run("topic", "create", "tuned", "-p", "1", "-c", "flush.messages=7");
+        run("topic", "create", "tuned", "-p", "1", "-c", "retention.ms=777777777");
         for (String topic : topics) {
             runWithInput("a\nb\n", "produce", topic);
             run("consume", topic, "-g", "audit", "-n", "1");
@@ -195,21 +197,52 @@ class BackupCommandsTest {
         Path manifest = only(Path.of("refused"), "backup.json");
         Files.writeString(
                 manifest,
-                Files.readString(manifest).replace("\"7\"", "\"0\"").replace("\"named\"", "\"__consumer_offsets\""));
+                Files.readString(manifest)
+                        .replace("\"777777777\"", "\"-7\"")
+                        .replace("\"named\"", "\"__consumer_offsets\""));
         Path named = only(Path.of("refused"), "named");
         Files.move(named, named.resolveSibling("__consumer_offsets"));
 
-        assertThat(refused("restore", "refused")).contains("is reserved", "--rename", "flush.messages", "--config");
+        assertThat(refused("restore", "refused")).contains("is reserved", "--rename", "retention.ms", "--config");
         assertThat(run("topic", "list")).doesNotContain("plain");
-        assertThat(refused("restore", "refused", "--apply")).contains("is reserved", "flush.messages", "--continue");
+        assertThat(refused("restore", "refused", "--apply")).contains("is reserved", "retention.ms", "--continue");
         assertThat(run("consume", "plain", "-g", "audit", "-e")).isEqualTo("b\n");
 
         assertThat(refused("restore", "refused", "--rename", "tuned=plain")).contains("two topics", "plain");
         assertThat(refused("restore", "refused", "--rename", "none=other")).contains("has no topic none");
-        run("restore", "refused", "--apply", "--continue", "--rename=__consumer_offsets=named", "-cflush.messages=1");
+        run("restore", "refused", "--apply", "--continue", "--rename=__consumer_offsets=named", "-cretention.ms=-1");
         for (String topic : topics) {
-            assertThat(run("consume", topic, "-g", "audit", "-e")).isEqualTo("b\n");
+            assertThat(run("consume", topic, "-g", "audit", "-e")).isEqualTo(topic.equals("plain") ? "" : "b\n");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3, 5})
+    void foreignRecordsAreNotTakenForRestoredOnes(int foreign) {
+        String topic = "foreign" + foreign;
+        run("topic", "create", topic, "-p", "1");
+        runWithInput("a\nb\nc\n", "produce", topic);
+        run("backup", "--to", topic, "-t", topic);
+        run("topic", "delete", topic, "--yes");
+        run("topic", "create", topic, "-p", "1");
+        runWithInput("x\n".repeat(foreign), "produce", topic);
+
+        assertThat(refused("restore", topic, "--apply", "--continue")).contains(topic + "/0 stopped at offset");
+
+        assertThat(run("consume", topic, "-e")).isEqualTo("x\n".repeat(foreign));
+    }
+
+    @Test
+    void theBackupOfAStandbyIsRestoredOnItsSource() {
+        run("topic", "create", "standby", "-p", "1");
+        runWithInput("a\n", "produce", "standby");
+        run("topic", "alter", "standby", "-c", "mirror.source=" + cluster.clusterId() + "/original");
+        run("backup", "--to", "standby", "-t", "standby");
+
+        run("restore", "standby", "--rename", "standby=rescued", "--apply");
+
+        runWithInput("b\n", "produce", "rescued");
+        assertThat(run("consume", "rescued", "-e")).isEqualTo("a\nb\n");
     }
 
     @Test
@@ -223,10 +256,11 @@ class BackupCommandsTest {
         run("topic", "delete", "whole", "--yes");
         Path file = only(Path.of("invalid"), "broken/0/00000000000000000000.log");
         claimGzipInSecondOfThreeBatches(file, only(Path.of("invalid"), "backup.json"));
-        String batch = file + ": the batch with offsets 1 to 1 is invalid";
+        String batch = "the batch with offsets 1 to 1 is invalid";
 
-        assertThat(refused("backup", "--verify", "invalid")).contains(batch, "--skip-invalid-batches");
-        assertThat(refused("restore", "invalid", "--apply")).contains(batch, "--skip-invalid-batches");
+        assertThat(refused("backup", "--verify", "invalid")).contains(file + ": " + batch, "--skip-invalid-batches");
+        assertThat(refused("restore", "invalid", "--apply"))
+                .contains("broken/0 stopped at offset 1: " + batch, "--skip-invalid-batches");
         assertThat(run("consume", "whole", "-e")).isEqualTo("a\n");
         assertThat(run("consume", "broken", "-e")).isEqualTo("a\n");
 

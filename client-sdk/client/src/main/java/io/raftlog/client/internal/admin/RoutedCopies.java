@@ -3,16 +3,17 @@ package io.raftlog.client.internal.admin;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.client.internal.routing.CallFailedException;
 import io.raftlog.client.internal.routing.ClientWire;
 import io.raftlog.client.internal.routing.ClusterRouter;
 import io.raftlog.client.internal.routing.Failures;
 import io.raftlog.client.internal.routing.OffsetQuery;
-import io.raftlog.client.internal.routing.ProducerIdentity;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AppendCopiesRequest;
-import io.raftlog.protocol.v1.AppendCopiesResponse;
+import io.raftlog.protocol.v1.AwaitMarkersRequest;
+import io.raftlog.protocol.v1.AwaitMarkersResponse;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
@@ -24,22 +25,30 @@ import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GroupConfigs;
 import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.HoldTransactionsRequest;
+import io.raftlog.protocol.v1.HoldTransactionsResponse;
 import io.raftlog.protocol.v1.ListGroupConfigsRequest;
 import io.raftlog.protocol.v1.ListedOffset;
 import io.raftlog.protocol.v1.OffsetToCommit;
 import io.raftlog.protocol.v1.SetGroupConfigsRequest;
+import io.raftlog.protocol.v1.TransactionsGrpc;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Sends backup and restore calls through a {@link ClusterRouter}. */
+/** Sends the calls of backups and mirrors through a {@link ClusterRouter}. */
 final class RoutedCopies implements Copies {
     private static final Duration MAX_FETCH_WAIT = Duration.ofMillis(500);
+    /** A silent node must not use up the time in which the others hold their transactions. */
+    private static final Duration MAX_HOLD_WAIT = Duration.ofSeconds(1);
+
     private static final int READ_BYTES = 2 << 20;
     private static final int UNKNOWN_EPOCH = -1;
 
@@ -97,26 +106,61 @@ final class RoutedCopies implements Copies {
     }
 
     @Override
-    public CompletableFuture<Long> newProducerId() {
-        return forApplications(router.initProducer().thenApply(ProducerIdentity::producerId));
+    public CompletableFuture<End> end(PartitionId partition) {
+        return forApplications(router.offset(partition, new OffsetQuery.HighWatermark())
+                .thenApply(listed -> new End(listed.getOffset(), Map.copyOf(listed.getOpenTransactionsMap()))));
     }
 
     @Override
-    public CompletableFuture<Long> append(PartitionId partition, List<ByteBuffer> batches) {
-        AppendCopiesRequest.Builder request =
-                AppendCopiesRequest.newBuilder().setPartition(ClientWire.encode(partition));
+    public CompletableFuture<Void> append(
+            PartitionId partition, String source, List<ByteBuffer> batches, long logStartOffset) {
+        AppendCopiesRequest.Builder request = AppendCopiesRequest.newBuilder()
+                .setPartition(ClientWire.encode(partition))
+                .setSource(source)
+                .setLogStartOffset(logStartOffset);
         batches.forEach(batch -> request.addBatches(UnsafeByteOperations.unsafeWrap(batch)));
-        return forApplications(router.callLeader(
-                partition, BrokerGrpc.getAppendCopiesMethod(), request.build(), AppendCopiesResponse::getNextOffset));
+        return forApplications(
+                router.callLeader(partition, BrokerGrpc.getAppendCopiesMethod(), request.build(), response -> response)
+                        .thenAccept(response -> {}));
+    }
+
+    @Override
+    public CompletableFuture<Long> awaitMarkers(List<UUID> topicIds) {
+        var request = AwaitMarkersRequest.newBuilder()
+                .addAllTopicIds(topicIds.stream().map(ByteStrings::of).toList())
+                .build();
+        return forApplications(router.change(TransactionsGrpc.getAwaitMarkersMethod(), request)
+                .thenApply(AwaitMarkersResponse::getFingerprint));
+    }
+
+    @Override
+    public CompletableFuture<Void> holdTransactions(Duration timeout) {
+        var request = HoldTransactionsRequest.newBuilder()
+                .setTimeoutMs((int) timeout.toMillis())
+                .build();
+        return forApplications(CompletableFuture.allOf(router.metadata().view().nodes().values().stream()
+                .map(node -> router.call(node, TransactionsGrpc.getHoldTransactionsMethod(), request)
+                        .completeOnTimeout(
+                                HoldTransactionsResponse.getDefaultInstance(),
+                                MAX_HOLD_WAIT.toMillis(),
+                                TimeUnit.MILLISECONDS)
+                        .exceptionallyCompose(thrown -> CallFailedException.isDenial(thrown)
+                                ? CompletableFuture.failedFuture(thrown)
+                                : CompletableFuture.completedFuture(HoldTransactionsResponse.getDefaultInstance())))
+                .toArray(CompletableFuture[]::new)));
     }
 
     @Override
     public CompletableFuture<List<CommittedOffset>> offsets(String groupId) {
         return forApplications(router.callCoordinator(
-                GroupsGrpc.getFetchOffsetsMethod(),
-                FetchOffsetsRequest.newBuilder().setGroupId(groupId).build(),
-                response -> offsets(response.getPartitionsList()),
-                router.requestTimeout()));
+                        GroupsGrpc.getFetchOffsetsMethod(),
+                        FetchOffsetsRequest.newBuilder().setGroupId(groupId).build(),
+                        response -> offsets(response.getPartitionsList()),
+                        router.requestTimeout())
+                .exceptionallyCompose(
+                        thrown -> CallFailedException.failureOf(thrown).code() == ErrorCode.UNKNOWN_GROUP
+                                ? CompletableFuture.completedFuture(List.of())
+                                : CompletableFuture.failedFuture(thrown)));
     }
 
     private static List<CommittedOffset> offsets(List<FetchedOffset> fetched) {

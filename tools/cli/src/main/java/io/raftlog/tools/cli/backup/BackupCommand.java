@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
                 "Copy topics, the offsets of groups, users, ACLs and quotas to files, while the cluster is in use.",
         footer = {
             "",
-            "A backup contains every record that was acknowledged before it began. Each backup is a self-contained folder",
+            "A backup is of one moment after its start, and splits no transaction. Each backup is a self-contained folder",
             "in DIR, so old backups can be deleted with rm -r. Files that the previous backup already has are hard-linked,",
             "so they are not read again and take no additional space.",
             "",

@@ -1,10 +1,10 @@
 package io.raftlog.tools.cli.backup;
 
 import io.raftlog.tools.admin.Units;
-import io.raftlog.tools.backup.AccessCopy;
 import io.raftlog.tools.backup.Manifest;
 import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.Topic;
+import io.raftlog.tools.mirror.AccessCopy;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;

@@ -1,13 +1,16 @@
 package io.raftlog.tools.cli.backup;
 
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.backup.Restore;
-import io.raftlog.tools.backup.Restore.TopicPlan;
+import io.raftlog.tools.backup.Restore.Planned;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Progress;
+import io.raftlog.tools.mirror.Mirror;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +42,7 @@ public final class RestoreCommand extends ChangingSubcommand {
          * @param expiredBytes the size of the records that retention will delete
          */
         record Topic(String name, int partitions, int replicas, long records, long bytes, long expiredBytes) {
-            static Topic of(TopicPlan planned) {
+            static Topic of(Planned planned) {
                 return new Topic(
                         planned.name(),
                         planned.topic().partitions().size(),
@@ -127,7 +130,11 @@ public final class RestoreCommand extends ChangingSubcommand {
                 stdio().directory().resolve(folder),
                 new Restore.Options(
                         Set.copyOf(topics), replicas, configs, resume, renames, skipInvalidBatches, !withoutUsers));
-        List<TopicPlan> planned = restore.plan();
+        List<Planned> planned = restore.plan(this::say);
+        // The promotion needs it, after all records are copied.
+        require(planned.stream()
+                .map(topic -> AccessCheck.onTopic(Operation.ALTER_CONFIGS, topic.name()))
+                .toList());
         if (apply) {
             apply(restore, planned);
         } else {
@@ -142,22 +149,26 @@ public final class RestoreCommand extends ChangingSubcommand {
         return ExitCode.OK;
     }
 
-    private void apply(Restore restore, List<TopicPlan> planned) throws Exception {
+    private void apply(Restore restore, List<Planned> planned) throws Exception {
         Thread onInterrupt = new Thread(
                 () -> say("interrupted; resume with:  " + command() + (resume ? "" : " --continue")), "interrupted");
         long bytes = planned.stream().mapToLong(each -> each.topic().bytes()).sum();
         AtomicLong written = new AtomicLong();
         Runtime.getRuntime().addShutdownHook(onInterrupt);
         try (Progress progress = Progress.of(stdio(), "restore", "bytes", bytes)) {
-            restore.apply(planned, appended -> progress.at(written.addAndGet(appended)), this::say);
+            restore.apply(new Mirror.Listener() {
+                @Override
+                public void warn(String line) {
+                    say(line);
+                }
+
+                @Override
+                public void onCopied(long appended) {
+                    progress.at(written.addAndGet(appended));
+                }
+            });
         } finally {
             Runtime.getRuntime().removeShutdownHook(onInterrupt);
         }
-    }
-
-    /** The command line as it was typed. */
-    private String command() {
-        return "raftlog "
-                + String.join(" ", spec.root().commandLine().getParseResult().originalArgs());
     }
 }

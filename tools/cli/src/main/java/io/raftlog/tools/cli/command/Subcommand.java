@@ -115,6 +115,12 @@ public abstract class Subcommand implements Callable<Integer> {
         }
     }
 
+    /** The command line as it was typed. */
+    protected final String command() {
+        return "raftlog "
+                + String.join(" ", spec.root().commandLine().getParseResult().originalArgs());
+    }
+
     protected final Stdio stdio() {
         return root().stdio();
     }
@@ -191,6 +197,16 @@ public abstract class Subcommand implements Callable<Integer> {
     /** The configuration for a cluster that the command has found itself, with the login that the user has given. */
     protected final ClientConfig clientConfig(Profile cluster) {
         return configOf(withLogin(Profile.EMPTY, cluster));
+    }
+
+    /** The configuration for a second cluster, from a saved profile or its file. */
+    protected final ClientConfig clientConfigOf(String profile) {
+        return configOf(new Profiles(stdio()).read(profile));
+    }
+
+    /** Like {@link #kafkaSettings()}, for a second cluster. */
+    protected final Map<String, String> kafkaSettingsOf(String profile) throws IOException {
+        return kafkaSettings(new Profiles(stdio()).read(profile));
     }
 
     private ClientConfig configOf(Profile profile) {
@@ -285,8 +301,12 @@ public abstract class Subcommand implements Callable<Integer> {
 
     /** The settings with which Kafka's Java client uses TLS and logs in; empty if it needs neither. */
     protected final Map<String, String> kafkaSettings() throws IOException {
+        return kafkaSettings(target());
+    }
+
+    private static Map<String, String> kafkaSettings(Profile profile) throws IOException {
         try {
-            return ClientLogins.kafkaSettings(target());
+            return ClientLogins.kafkaSettings(profile);
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }

@@ -1,4 +1,4 @@
-package io.raftlog.tools.backup;
+package io.raftlog.tools.mirror;
 
 import io.raftlog.common.DaemonThreads;
 import java.time.Duration;
@@ -13,7 +13,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /** Runs the tasks of several partitions in parallel. */
-final class Workers {
+public final class Workers {
     /**
      * The number of partitions that are copied in parallel. More would compete with the cluster's clients for little
      * gain.
@@ -28,8 +28,8 @@ final class Workers {
      * Runs the tasks and returns when all are done. If one fails, interrupts the others, waits for them, and throws the
      * failure.
      */
-    static void run(List<Callable<Void>> tasks) throws Exception {
-        ExecutorService threads = Executors.newFixedThreadPool(THREADS, DaemonThreads.numbered("raftlog-backup"));
+    public static void run(List<Callable<Void>> tasks) throws Exception {
+        ExecutorService threads = Executors.newFixedThreadPool(THREADS, DaemonThreads.numbered("raftlog-worker"));
         try {
             CompletionService<Void> done = new ExecutorCompletionService<>(threads);
             tasks.forEach(done::submit);
@@ -43,7 +43,7 @@ final class Workers {
     }
 
     /** Waits for the result. If the task failed, rethrows its exception unwrapped. */
-    static <T> T await(Future<T> future) throws Exception {
+    public static <T> T await(Future<T> future) throws Exception {
         try {
             return future.get();
         } catch (ExecutionException e) {

@@ -1,4 +1,4 @@
-package io.raftlog.tools.backup;
+package io.raftlog.tools.mirror;
 
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.Security;
@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The users, ACLs and quotas in a backup. The constructors refuse missing fields, because a manifest may be damaged.
+ * The users, ACLs and quotas of a cluster or a backup. The constructors refuse missing fields, because a manifest may be damaged.
  *
  * <p>Immutable.
  *
@@ -87,7 +87,7 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
         }
     }
 
-    static AccessCopy of(Security security) throws Exception {
+    public static AccessCopy of(Security security) throws Exception {
         try {
             List<UserCopy> users = Workers.await(security.exportUsers()).stream()
                     .map(user -> new UserCopy(
@@ -106,7 +106,10 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
                 throw e;
             }
             throw CommandFailure.of(
-                    e.code(), e.reason(), e.hint(), "or leave out users, ACLs and quotas:  --without-users");
+                    e.code(),
+                    e.reason(),
+                    e.hint(),
+                    "or leave out users, ACLs and quotas: with --without-users, or for a mirror without --with-acls");
         }
     }
 
@@ -118,19 +121,13 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
      * Adds the ACLs, and the users and quotas that the cluster lacks. Existing users and quotas are kept, because they
      * are newer than the backup. Returns what the operator should know about the result.
      */
-    List<String> restore(Security security, ChangeMode change, Refusals refusals) throws Exception {
+    public List<String> restore(Security security, ChangeMode change, Refusals refusals) throws Exception {
         List<String> notes = new ArrayList<>();
         Set<String> existing =
                 refusals.attempt("users", () -> Workers.await(security.listUsers())).orElse(List.of()).stream()
                         .map(UserListing::name)
                         .collect(Collectors.toSet());
-        // A cluster refuses the ACLs of a name that looks like a subject or a pattern, unless they come with their
-        // user.
-        Set<String> unusual = users.stream()
-                .map(UserCopy::name)
-                .filter(name -> !Names.isName(name) && !existing.contains(name))
-                .map(name -> Acl.USER_PREFIX + name)
-                .collect(Collectors.toSet());
+        Set<String> unusual = unusualPrincipals(existing);
         List<Acl> first =
                 acls.stream().filter(acl -> !unusual.contains(acl.principal())).toList();
         Map<String, List<Acl>> withUser = acls.stream()
@@ -142,7 +139,12 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
             refusals.advise("without their ACLs, users and quotas are not restored; --without-users leaves all out");
             return notes;
         }
-        refusals.run("users", () -> restoreUsers(security, existing, withUser, change, refusals, notes));
+        List<String> kept =
+                users.stream().map(UserCopy::name).filter(existing::contains).toList();
+        if (!kept.isEmpty()) {
+            notes.add("these users exist, keep their passwords, and get the backup's ACLs: " + String.join(", ", kept));
+        }
+        refusals.run("users", () -> restoreUsers(security, existing, withUser, change, refusals));
         refusals.run("quotas", () -> restoreQuotas(security, change, refusals));
         SecurityMode current = Workers.await(security.whoAmI()).mode();
         if (current.compareTo(mode) < 0) {
@@ -154,19 +156,22 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
         return notes;
     }
 
-    private void restoreUsers(
+    /** A cluster refuses the ACLs of a name that looks like a subject or a pattern, unless they come with their user. */
+    Set<String> unusualPrincipals(Set<String> existing) {
+        return users.stream()
+                .map(UserCopy::name)
+                .filter(name -> !Names.isName(name) && !existing.contains(name))
+                .map(name -> Acl.USER_PREFIX + name)
+                .collect(Collectors.toSet());
+    }
+
+    void restoreUsers(
             Security security,
             Set<String> existing,
             Map<String, List<Acl>> withUser,
             ChangeMode change,
-            Refusals refusals,
-            List<String> notes)
+            Refusals refusals)
             throws Exception {
-        List<String> kept =
-                users.stream().map(UserCopy::name).filter(existing::contains).toList();
-        if (!kept.isEmpty()) {
-            notes.add("these users exist, keep their passwords, and get the backup's ACLs: " + String.join(", ", kept));
-        }
         for (UserCopy copy : users) {
             if (!existing.contains(copy.name())) {
                 var user = new User(

@@ -1,0 +1,201 @@
+package io.raftlog.tools.backup;
+
+import io.raftlog.metadata.TopicConfigs;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.mirror.Fetcher;
+import io.raftlog.tools.mirror.Refusals;
+import io.raftlog.tools.mirror.Source;
+import io.raftlog.tools.mirror.Span;
+import java.io.IOException;
+import java.io.Reader;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * A backup as the source of a mirror.
+ *
+ * <p>Immutable.
+ *
+ * @param maxReplicas the number of nodes of the target
+ */
+record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements Source {
+    private static final int MAX_PARTITION_BYTES = 1 << 20;
+
+    /** Includes the backup's time, so that one backup cannot continue the restore of another. */
+    @Override
+    public String id() {
+        return "backup-" + manifest.clusterId() + "-" + manifest.begun().toEpochMilli();
+    }
+
+    @Override
+    public boolean isLive() {
+        return false;
+    }
+
+    @Override
+    public List<Topic> topics(Set<String> names, Refusals refusals) {
+        return manifest.topics().stream()
+                .map(topic -> new Topic(
+                        topic.name(),
+                        topic.id().toString(),
+                        topic.partitions().size(),
+                        oddAtMost(Math.min(topic.replicas(), maxReplicas)),
+                        withoutMark(topic.configs())))
+                .toList();
+    }
+
+    /** The backup of a mirrored topic is no mirror. */
+    private static Map<String, String> withoutMark(Map<String, String> configs) {
+        Map<String, String> others = new HashMap<>(configs);
+        others.remove(TopicConfigs.MIRROR_SOURCE);
+        return others;
+    }
+
+    private static int oddAtMost(int count) {
+        return count % 2 == 0 ? count - 1 : count;
+    }
+
+    @Override
+    public List<Group> groups(Refusals refusals) {
+        Map<String, Map<TopicPartition, Offset>> offsets = new TreeMap<>();
+        manifest.groupConfigs().keySet().forEach(id -> offsets.put(id, new HashMap<>()));
+        for (Manifest.Group group : manifest.groups()) {
+            group.offsets()
+                    .forEach(each -> offsets.computeIfAbsent(group.id(), id -> new HashMap<>())
+                            .put(
+                                    new TopicPartition(each.topic(), each.partition()),
+                                    new Offset(each.offset(), each.metadata())));
+        }
+        return offsets.entrySet().stream()
+                .map(group -> new Group(
+                        group.getKey(),
+                        group.getValue(),
+                        manifest.groupConfigs().getOrDefault(group.getKey(), Map.of()),
+                        false))
+                .toList();
+    }
+
+    private Map<TopicPartition, Manifest.Partition> partitions() {
+        Map<TopicPartition, Manifest.Partition> all = new HashMap<>();
+        manifest.topics()
+                .forEach(topic -> topic.partitions()
+                        .forEach(each -> all.put(new TopicPartition(topic.name(), each.partition()), each)));
+        return all;
+    }
+
+    @Override
+    public Map<TopicPartition, Range> ranges(Set<TopicPartition> names) {
+        Map<TopicPartition, Range> ranges = new HashMap<>();
+        partitions()
+                .forEach((name, partition) ->
+                        ranges.put(name, new Range(partition.first(), partition.end(), partition.end())));
+        return ranges;
+    }
+
+    @Override
+    public Fetcher fetcher() {
+        return new FileFetcher(backup, partitions());
+    }
+
+    private static final class FileFetcher implements Fetcher {
+        private final Path backup;
+        private final Map<TopicPartition, Manifest.Partition> partitions;
+        private final Map<TopicPartition, Cursor> cursors = new HashMap<>();
+        private final Semaphore wakeups = new Semaphore(0);
+
+        FileFetcher(Path backup, Map<TopicPartition, Manifest.Partition> partitions) {
+            this.backup = backup;
+            this.partitions = partitions;
+        }
+
+        @Override
+        public List<Result> poll(Map<TopicPartition, Long> offsets, int maxBytes, boolean moreSoon, Duration timeout)
+                throws InterruptedException {
+            List<Result> results = new ArrayList<>();
+            offsets.forEach((name, offset) -> {
+                Manifest.Partition partition = Objects.requireNonNull(partitions.get(name));
+                if (offset < partition.end() && (long) results.size() * MAX_PARTITION_BYTES < maxBytes) {
+                    results.add(read(name, partition, offset));
+                }
+            });
+            if (results.isEmpty() && wakeups.tryAcquire(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
+                wakeups.drainPermits();
+            }
+            return results;
+        }
+
+        private Result read(TopicPartition name, Manifest.Partition partition, long offset) {
+            try {
+                Cursor cursor = cursors.get(name);
+                if (cursor == null || cursor.next != offset) {
+                    cursor = new Cursor(BackupFolder.of(backup, name.topic(), name.partition()), partition, offset);
+                    cursors.put(name, cursor);
+                }
+                return new Fetched(name, offset, cursor.read());
+            } catch (IOException e) {
+                return new Unreadable(name, "its files cannot be read: " + e);
+            } catch (CommandFailure damaged) {
+                return new Unreadable(name, damaged.getMessage() + "; " + String.join("; ", damaged.advice()));
+            }
+        }
+
+        @Override
+        public void wakeup() {
+            wakeups.release();
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    /** Reads the files of one partition in order. A file is always read from its beginning, for its checksum. */
+    private static final class Cursor {
+        private final Manifest.Partition partition;
+        private final Deque<RecordFile.Reader> files = new ArrayDeque<>();
+        private long next;
+
+        Cursor(Path folder, Manifest.Partition partition, long offset) {
+            this.partition = partition;
+            this.next = offset;
+            partition.files().stream()
+                    .filter(file -> file.end() > offset)
+                    .forEach(file -> files.add(file.new Reader(folder)));
+        }
+
+        /** Returns the next spans; none while it skips the batches before its offset. */
+        List<Span> read() throws IOException {
+            List<Span> spans = new ArrayList<>();
+            if (files.isEmpty()) {
+                spans.add(new Span.Gap(next, partition.end()));
+                next = partition.end();
+                return spans;
+            }
+            for (RecordBatch batch : files.element().read(MAX_PARTITION_BYTES)) {
+                if (batch.nextOffset() > next) {
+                    spans.add(
+                            partition.isUncommitted(batch)
+                                    ? new Span.Gap(batch.baseOffset(), batch.nextOffset())
+                                    : Span.of(batch));
+                    next = batch.nextOffset();
+                }
+            }
+            if (files.element().isAtEnd()) {
+                files.remove();
+            }
+            return spans;
+        }
+    }
+}

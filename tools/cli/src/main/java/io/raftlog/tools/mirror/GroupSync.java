@@ -1,0 +1,149 @@
+package io.raftlog.tools.mirror;
+
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.Copies;
+import io.raftlog.client.admin.Copies.CommittedOffset;
+import io.raftlog.client.admin.GroupListing;
+import io.raftlog.common.Futures;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Commits the offsets of the source's groups on the target. Consumers may move first, so it leaves a group with members alone,
+ * and lowers an offset only if the source has lowered it and nobody has committed another one on the target.
+ *
+ * <p>Confined to one thread.
+ */
+final class GroupSync {
+    /** The group coordinator writes each commit as a single batch. */
+    private static final int MAX_COMMIT_BYTES = 256 << 10;
+
+    /** An upper estimate of the bytes that one offset takes in a commit, with a topic's name but without its other strings. */
+    private static final int OFFSET_BYTES = 100 + Names.MAX_LENGTH;
+
+    private static final int MAX_IN_FLIGHT = 64;
+
+    private final RaftlogClient client;
+    private final Copies copies;
+
+    /** The source's offsets when each group was last compared with the target. */
+    private final Map<String, Map<PartitionId, CommittedOffset>> synced = new HashMap<>();
+
+    GroupSync(RaftlogClient client) {
+        this.client = client;
+        this.copies = client.admin().copies();
+    }
+
+    /** @param offsets by group; the target must have all records that the groups have read and written */
+    void commit(Map<String, Map<PartitionId, CommittedOffset>> offsets, Refusals refusals) throws Exception {
+        synced.keySet().retainAll(offsets.keySet());
+        Set<String> changed = new TreeSet<>(offsets.keySet());
+        changed.removeIf(group -> offsets.getOrDefault(group, Map.of()).equals(synced.getOrDefault(group, Map.of())));
+        if (changed.isEmpty()) {
+            return;
+        }
+        Workers.await(client.admin().listGroups()).stream()
+                .filter(group -> group.members() > 0)
+                .map(GroupListing::groupId)
+                .forEach(changed::remove);
+        refusals.attemptAll(List.copyOf(changed), GroupSync::label, group -> {
+                    Map<PartitionId, CommittedOffset> now = offsets.getOrDefault(group, Map.of());
+                    Map<PartitionId, CommittedOffset> before = synced.getOrDefault(group, Map.of());
+                    return committed(copies, group)
+                            .thenCompose(onTarget -> commit(copies, group, due(now, before, onTarget)))
+                            .thenApply(done -> now);
+                })
+                .forEach(synced::put);
+    }
+
+    /** Returns a line for each group that is elsewhere on the target, although it was just committed. */
+    List<String> differences(Map<String, Map<PartitionId, CommittedOffset>> offsets) throws Exception {
+        List<String> groups = offsets.keySet().stream().sorted().toList();
+        var onTarget = Workers.await(Futures.inBatches(
+                groups,
+                MAX_IN_FLIGHT,
+                group -> committed(copies, group).exceptionally(refusedBefore -> offsets.get(group))));
+        List<String> lines = new ArrayList<>();
+        for (int i = 0; i < groups.size(); i++) {
+            String group = groups.get(i);
+            Map<PartitionId, CommittedOffset> found = onTarget.get(i);
+            offsets.getOrDefault(group, Map.of()).values().stream()
+                    .flatMap(wanted -> difference(wanted, found.get(wanted.partition())).stream())
+                    .findFirst()
+                    .ifPresent(difference -> lines.add(
+                            label(group) + " " + difference + ". Unless its consumers have moved, correct that:  "
+                                    + ShellCommand.of("group reset-offsets", group)));
+        }
+        return lines;
+    }
+
+    private static Optional<String> difference(CommittedOffset source, @Nullable CommittedOffset target) {
+        return target != null && target.offset() == source.offset()
+                ? Optional.empty()
+                : Optional.of((target == null ? "keeps no offset" : "keeps offset " + target.offset())
+                        + " on the target, where the source has " + source.offset());
+    }
+
+    private static String label(String group) {
+        return "group \"" + Names.printable(group) + "\"";
+    }
+
+    private static List<CommittedOffset> due(
+            Map<PartitionId, CommittedOffset> source,
+            Map<PartitionId, CommittedOffset> before,
+            Map<PartitionId, CommittedOffset> target) {
+        return source.values().stream()
+                .filter(offset -> {
+                    CommittedOffset current = target.get(offset.partition());
+                    return current == null
+                            || offset.offset() > current.offset()
+                            || (!offset.equals(current) && current.equals(before.get(offset.partition())));
+                })
+                .toList();
+    }
+
+    /** The offsets of a group; empty if it does not exist. */
+    static CompletableFuture<Map<PartitionId, CommittedOffset>> committed(Copies copies, String group) {
+        return copies.offsets(group)
+                .thenApply(all -> all.stream().collect(Collectors.toMap(CommittedOffset::partition, offset -> offset)));
+    }
+
+    /** Commits any number of offsets, in as many requests as they need. */
+    static CompletableFuture<Void> commit(Copies copies, String group, List<CommittedOffset> offsets) {
+        int count = 0;
+        for (long bytes = 0; count < offsets.size() && bytes < MAX_COMMIT_BYTES; count++) {
+            bytes += OFFSET_BYTES + (group + offsets.get(count).metadata()).getBytes(StandardCharsets.UTF_8).length;
+        }
+        List<CommittedOffset> rest = offsets.subList(count, offsets.size());
+        return count == 0
+                ? CompletableFuture.completedFuture(null)
+                : copies.commit(group, offsets.subList(0, count)).thenCompose(done -> commit(copies, group, rest));
+    }
+
+    /** Copies the settings of groups. A group that has some on the target keeps them, because an operator may have set them. */
+    void configure(List<Source.Group> groups, Refusals refusals) throws Exception {
+        List<Source.Group> configured =
+                groups.stream().filter(group -> !group.configs().isEmpty()).toList();
+        if (!configured.isEmpty()) {
+            Set<String> existing = Workers.await(copies.groupConfigs()).keySet();
+            refusals.attemptAll(
+                    configured.stream()
+                            .filter(group -> !existing.contains(group.id()))
+                            .toList(),
+                    group -> "settings of " + label(group.id()),
+                    group -> copies.setGroupConfigs(group.id(), group.configs()).thenApply(done -> true));
+        }
+    }
+}

@@ -1,0 +1,134 @@
+package io.raftlog.tools.mirror;
+
+import io.raftlog.client.admin.Admin;
+import io.raftlog.client.admin.NodeStatus;
+import io.raftlog.client.admin.TopicChange;
+import io.raftlog.metadata.TopicConfigs;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tools.admin.output.CommandFailure;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/** Ends the mirroring of topics, so that they take the records of producers. */
+public final class Promotion {
+    /** The source's end offsets must not move for this long. */
+    public static final Duration QUIET_PERIOD = Duration.ofSeconds(10);
+
+    /** After a fence, writes in flight and the markers of open transactions still arrive. */
+    private static final int FENCED_ATTEMPTS = 3;
+
+    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    private Promotion() {}
+
+    /**
+     * Copies the rest of the mirror's topics and the offsets of their groups, and promotes the topics. Throws, and promotes
+     * nothing, unless the source is quiet and the copy is complete.
+     *
+     * @param topics the mirror's topics
+     * @param fenced whether the source refuses producers
+     * @return the end offset of each partition
+     */
+    public static Map<TopicPartition, Long> promote(Mirror mirror, Admin target, Set<String> topics, boolean fenced)
+            throws Exception {
+        Mirror.Checkpoint first = mirror.observe(new Refusals());
+        for (int attempt = 1; ; attempt++) {
+            Thread.sleep(QUIET_PERIOD.toMillis());
+            var refusals = new Refusals();
+            Mirror.Checkpoint last = mirror.observe(new Refusals());
+            Set<String> missing = new TreeSet<>(topics);
+            last.topics().forEach(plan -> missing.remove(plan.name()));
+            missing.forEach(topic -> refusals.add("topic " + topic + ": the source no longer gives it", ""));
+            Optional<CommandFailure> busy = whyBusy(first, last);
+            if (busy.isEmpty()) {
+                List<TopicPlan> complete = mirror.catchUp(last, refusals);
+                refusals.throwIfAny(
+                        "nothing is promoted, because these parts are not copied",
+                        "promote the other topics with --topic, or these as they are with --force");
+                // The copy may have taken long, and a write in that time would be lost.
+                busy = whyBusy(last, mirror.observe(new Refusals()));
+                if (busy.isEmpty()) {
+                    // The last report lets a running mirror tell later writes to the source.
+                    mirror.report("");
+                    unmark(target, complete.stream().map(TopicPlan::name).toList());
+                    return ends(last);
+                }
+            }
+            if (!fenced || attempt == FENCED_ATTEMPTS) {
+                throw busy.get();
+            }
+            first = last;
+        }
+    }
+
+    private static Map<TopicPartition, Long> ends(Mirror.Checkpoint checkpoint) {
+        Map<TopicPartition, Long> ends = new LinkedHashMap<>();
+        checkpoint.topics().stream()
+                .flatMap(plan -> plan.source().topicPartitions())
+                .forEach(name -> Optional.ofNullable(checkpoint.ranges().get(name))
+                        .ifPresent(range -> ends.put(name, range.end())));
+        return ends;
+    }
+
+    private static Optional<CommandFailure> whyBusy(Mirror.Checkpoint first, Mirror.Checkpoint last) {
+        Map<TopicPartition, Long> before = ends(first);
+        Map<TopicPartition, Long> after = ends(last);
+        List<TopicPartition> moved = Stream.concat(before.keySet().stream(), after.keySet().stream())
+                .distinct()
+                .filter(name -> !Objects.equals(before.get(name), after.get(name)))
+                .toList();
+        List<TopicPartition> open = last.ranges().entrySet().stream()
+                .filter(range -> after.containsKey(range.getKey())
+                        && range.getValue().stable() < range.getValue().end())
+                .map(Map.Entry::getKey)
+                .toList();
+        if (!moved.isEmpty()) {
+            return Optional.of(CommandFailure.of(
+                    ErrorCode.CHECK_FAILED,
+                    "nothing is promoted, because the source's end offsets still move: " + Mirror.names(moved),
+                    "stop the producers, and run this again"));
+        }
+        return open.isEmpty()
+                ? Optional.empty()
+                : Optional.of(CommandFailure.of(
+                        ErrorCode.CHECK_FAILED,
+                        "nothing is promoted, because a transaction is open on the source: " + Mirror.names(open),
+                        "wait until it has timed out, or abort it there, and run this again"));
+    }
+
+    /** Promotes topics as they are. Returns when every node that responds takes their producers. */
+    public static void unmark(Admin target, List<String> topics) throws Exception {
+        if (topics.isEmpty()) {
+            return;
+        }
+        var refusals = new Refusals();
+        refusals.attemptAll(
+                topics,
+                topic -> "topic " + topic,
+                topic -> target.alterTopic(TopicChange.of(topic).withoutConfig(TopicConfigs.MIRROR_SOURCE)));
+        refusals.throwIfAny("these topics are not promoted, but the others are");
+        // A producer does not retry after a node with older metadata has refused it.
+        long version = metadataVersions(target).max().orElse(0);
+        long deadline = System.nanoTime() + METADATA_TIMEOUT.toNanos();
+        while (metadataVersions(target).anyMatch(each -> each < version) && deadline - System.nanoTime() > 0) {
+            Thread.sleep(POLL_INTERVAL.toMillis());
+        }
+    }
+
+    private static LongStream metadataVersions(Admin target) throws Exception {
+        return Workers.await(target.describeCluster()).nodes().stream()
+                .flatMap(node -> node.status().stream())
+                .filter(NodeStatus::ready)
+                .mapToLong(NodeStatus::metadataVersion);
+    }
+}

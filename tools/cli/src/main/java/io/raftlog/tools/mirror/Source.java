@@ -1,0 +1,72 @@
+package io.raftlog.tools.mirror;
+
+import io.raftlog.model.TopicPartition;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * What a {@link Mirror} copies: a cluster or a backup. Methods block, and throw {@link CommandFailure} if the source does not
+ * respond.
+ *
+ * <p>Confined to one thread.
+ */
+public interface Source {
+    /**
+     * A topic of the source.
+     *
+     * @param id differs from that of an earlier topic with the same name
+     * @param replicas the replication factor that the copy should have; 0 for the target's default
+     * @param configs the settings that are set, or that differ from raftlog's defaults
+     */
+    record Topic(String name, String id, int partitions, int replicas, Map<String, String> configs) {
+        public Stream<TopicPartition> topicPartitions() {
+            return IntStream.range(0, partitions).mapToObj(partition -> new TopicPartition(name, partition));
+        }
+    }
+
+    /**
+     * The offsets of a partition.
+     *
+     * @param start the log start offset
+     * @param stable the last stable offset
+     * @param end the high watermark
+     */
+    record Range(long start, long stable, long end) {}
+
+    /** A committed offset. It has no leader epoch, because the target's epochs are its own. */
+    record Offset(long offset, String metadata) {}
+
+    /**
+     * A consumer group.
+     *
+     * @param configs the settings that are set for the group
+     * @param active whether it has members
+     */
+    record Group(String id, Map<TopicPartition, Offset> offsets, Map<String, String> configs, boolean active) {}
+
+    /** Identifies the source. With a topic's id it makes the {@code mirror.source} of the copy. */
+    String id();
+
+    /** Whether records may be compacted while they are read. */
+    boolean isLive();
+
+    /**
+     * Lists the topics, without internal ones.
+     *
+     * @param names the topics to list; empty for all
+     * @param refusals gets the topics that may not be read, which are left out
+     */
+    List<Topic> topics(Set<String> names, Refusals refusals) throws Exception;
+
+    /** @param refusals gets the groups that may not be read, which are left out */
+    List<Group> groups(Refusals refusals) throws Exception;
+
+    /** Returns the offsets of the partitions, except those that are unavailable. */
+    Map<TopicPartition, Range> ranges(Set<TopicPartition> partitions) throws Exception;
+
+    /** Opens a fetcher, which the caller must close. It is independent of this object's thread. */
+    Fetcher fetcher();
+}

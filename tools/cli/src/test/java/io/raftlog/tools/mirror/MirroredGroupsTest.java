@@ -1,0 +1,111 @@
+package io.raftlog.tools.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
+import io.raftlog.tools.cluster.LocalCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The source has a group that has read {@code input} and written {@code output}. The test decides when the latter arrives. */
+@Slow("starts a node process")
+class MirroredGroupsTest implements Source, Fetcher {
+    private static final Duration DEADLINE = Duration.ofMinutes(1);
+    private static final TopicPartition INPUT = new TopicPartition("input", 0);
+    private static final TopicPartition OUTPUT = new TopicPartition("output", 0);
+    private static final long END = 10;
+
+    private final AtomicInteger rounds = new AtomicInteger();
+    private volatile Set<TopicPartition> readable = Set.of(INPUT);
+    private volatile long committed = 7;
+
+    @Test
+    void aGroupIsNeverAheadOfItsOutputAndFollowsAReset(@TempDir Path folder) throws Exception {
+        try (LocalCluster cluster = LocalCluster.create(
+                folder, LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(TestPorts.nextCluster()))) {
+            cluster.start();
+            try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers());
+                    var mirror = new Mirror(client, this, Mirror.Options.DEFAULT, warning -> {})) {
+                var following = new FutureTask<Void>(() -> {
+                    mirror.follow(refusals -> rounds.incrementAndGet());
+                    return null;
+                });
+                Thread thread = DaemonThreads.start("mirror", following);
+
+                await().atMost(DEADLINE).until(() -> rounds.get() >= 2);
+                assertThat(offsets(client)).as("offsets before the records").isEmpty();
+                readable = Set.of(INPUT, OUTPUT);
+                await().atMost(DEADLINE).until(() -> offsets(client).equals(List.of(7L)));
+                committed = 3;
+                await().atMost(DEADLINE).until(() -> offsets(client).equals(List.of(3L)));
+
+                following.cancel(true);
+                thread.join();
+            }
+        }
+    }
+
+    private static List<Long> offsets(RaftlogClient client) {
+        return client.admin().copies().offsets("billing").join().stream()
+                .map(offset -> offset.offset())
+                .toList();
+    }
+
+    @Override
+    public String id() {
+        return "source";
+    }
+
+    @Override
+    public boolean isLive() {
+        return true;
+    }
+
+    @Override
+    public List<Topic> topics(Set<String> names, Refusals refusals) {
+        return List.of(new Topic("input", "1", 1, 0, Map.of()), new Topic("output", "2", 1, 0, Map.of()));
+    }
+
+    @Override
+    public List<Group> groups(Refusals refusals) {
+        return List.of(new Group("billing", Map.of(INPUT, new Offset(committed, "")), Map.of(), true));
+    }
+
+    @Override
+    public Map<TopicPartition, Range> ranges(Set<TopicPartition> partitions) {
+        return Map.of(INPUT, new Range(0, END, END), OUTPUT, new Range(0, END, END));
+    }
+
+    @Override
+    public Fetcher fetcher() {
+        return this;
+    }
+
+    @Override
+    public List<Result> poll(Map<TopicPartition, Long> offsets, int maxBytes, boolean moreSoon, Duration timeout) {
+        LockSupport.parkNanos(timeout.toNanos());
+        return readable.stream()
+                .filter(partition -> offsets.getOrDefault(partition, END) == 0)
+                .<Result>map(partition -> new Fetched(partition, 0, List.of(new Span.Gap(0, END))))
+                .toList();
+    }
+
+    @Override
+    public void wakeup() {}
+
+    @Override
+    public void close() {}
+}
