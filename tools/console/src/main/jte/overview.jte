@@ -1,4 +1,5 @@
 @import io.raftlog.client.admin.Topic
+@import io.raftlog.model.MirrorLag
 @import io.raftlog.tools.admin.Units
 @import io.raftlog.tools.console.overview.Overview
 @import io.raftlog.tools.console.watch.ClusterSnapshot
@@ -57,6 +58,26 @@
         </table></div>
       </section>
     </div>
+  @endif
+  @if(!view.mirrors().isEmpty())
+    <section class="card">
+      <h2>Mirrored topics <span class="muted">${Units.count(view.mirrors().size())}</span></h2>
+      <div class="scroll"><table>
+        <thead><tr><th>Topic</th><th>State</th><th class="num">Lag</th><th class="num">Behind</th><th class="gap">Problem</th></tr></thead>
+        <tbody>
+          @for(MirrorLag lag : view.mirrors().stream().limit(Overview.MAX_ROWS).toList())
+            <tr>
+              <td class="name"><a href="${Links.to("topics", lag.topic())}">${lag.topic()}</a></td>
+              <td><span class="badge ${lag.stopped() > 0 || !lag.running() ? "bad" : lag.problems().isEmpty() ? "ok" : "warn"}">${lag.state()}</span></td>
+              <td class="num">${Units.count(lag.records())}</td>
+              <td class="num">${Units.duration(java.time.Duration.ofMillis(lag.lagMs()))}</td>
+              <td class="name gap">${lag.problems().isEmpty() ? "–" : lag.problems().get(0)}</td>
+            </tr>
+          @endfor
+        </tbody>
+      </table></div>
+      @template.parts.command("raftlog mirror status")
+    </section>
   @endif
   <div class="columns">
     @template.groups.behind(view.lags(), Overview.MAX_ROWS)

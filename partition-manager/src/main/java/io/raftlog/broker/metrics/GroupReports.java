@@ -12,26 +12,26 @@ import java.util.function.Supplier;
  *
  * <p>Thread-safe.
  */
-final class GroupReports {
+final class GroupReports<T> {
     private static final Duration MAX_WAIT = Duration.ofMillis(250);
 
-    private final Supplier<CompletableFuture<List<GroupReport>>> query;
-    private List<GroupReport> previous = List.of();
-    private CompletableFuture<List<GroupReport>> current = CompletableFuture.completedFuture(previous);
+    private final Supplier<CompletableFuture<List<T>>> query;
+    private List<T> previous = List.of();
+    private CompletableFuture<List<T>> current = CompletableFuture.completedFuture(previous);
 
-    GroupReports(Supplier<CompletableFuture<List<GroupReport>>> query) {
+    GroupReports(Supplier<CompletableFuture<List<T>>> query) {
         this.query = query;
     }
 
     /** @param coordinates whether this node is the group coordinator; no other node reports on groups */
-    synchronized CompletableFuture<List<GroupReport>> next(boolean coordinates) {
+    synchronized CompletableFuture<List<T>> next(boolean coordinates) {
         if (!coordinates) {
             current = CompletableFuture.completedFuture(List.of());
         } else if (current.isDone()) {
             previous = current.exceptionally(failure -> List.of()).join();
             current = query.get();
         }
-        List<GroupReport> fallback = previous;
+        List<T> fallback = previous;
         return current.exceptionally(failure -> fallback)
                 .completeOnTimeout(fallback, MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS);
     }

@@ -4,6 +4,7 @@ import io.raftlog.broker.api.Handlers;
 import io.raftlog.broker.api.ServingGate;
 import io.raftlog.broker.listener.http.HttpPage;
 import io.raftlog.broker.storage.DiskSpaceGuard;
+import io.raftlog.model.MirrorLag;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GetMetadataResponse;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
@@ -20,7 +21,8 @@ public final class MetricsPage {
 
     private final NodeMetrics metrics;
     private final Handlers handlers;
-    private final GroupReports groups;
+    private final GroupReports<GroupReport> groups;
+    private final GroupReports<MirrorLag> mirrors;
     private final ServingGate gate;
     private final DiskSpaceGuard space;
     private final BudgetWatch budgets;
@@ -31,7 +33,9 @@ public final class MetricsPage {
             NodeMetrics metrics, Handlers handlers, ServingGate gate, DiskSpaceGuard space, BudgetWatch budgets) {
         this.metrics = metrics;
         this.handlers = handlers;
-        this.groups = new GroupReports(() -> GroupReport.all(handlers.groups()));
+        this.groups = new GroupReports<>(() -> GroupReport.all(handlers.groups()));
+        this.mirrors = new GroupReports<>(
+                () -> MirrorMeters.query(handlers.groups(), handlers.metadata().image(), System.currentTimeMillis()));
         this.gate = gate;
         this.space = space;
         this.budgets = budgets;
@@ -41,19 +45,27 @@ public final class MetricsPage {
 
     public CompletableFuture<HttpPage> render() {
         GetNodeStatusResponse status = handlers.nodeStatus().handle();
-        return groups.next(status.getMetadataLeaderId() == status.getNodeId())
+        boolean coordinates = status.getMetadataLeaderId() == status.getNodeId();
+        CompletableFuture<List<GroupReport>> reports = groups.next(coordinates);
+        CompletableFuture<List<MirrorLag>> lags = mirrors.next(coordinates);
+        return CompletableFuture.allOf(reports, lags)
                 .thenCombine(
                         handlers.metadata().describe(GetMetadataRequest.getDefaultInstance()),
-                        (reports, cluster) -> new HttpPage(200, PROMETHEUS, text(status, reports, cluster)));
+                        (done, cluster) ->
+                                new HttpPage(200, PROMETHEUS, text(status, reports.join(), lags.join(), cluster)));
     }
 
     private synchronized String text(
-            GetNodeStatusResponse status, List<GroupReport> reports, GetMetadataResponse cluster) {
+            GetNodeStatusResponse status,
+            List<GroupReport> reports,
+            List<MirrorLag> lags,
+            GetMetadataResponse cluster) {
         StatusGauges.ofNode(gauges, status);
         if (gate.refusal().isEmpty()) {
             StatusGauges.ofCluster(gauges, status, cluster);
         }
         groupMeters.update(reports);
+        MirrorMeters.update(gauges, lags);
         budgets.export(gauges);
         gauges.set(
                 "raftlog.in.flight.bytes",

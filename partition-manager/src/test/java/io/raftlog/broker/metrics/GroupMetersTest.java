@@ -51,7 +51,7 @@ class GroupMetersTest {
                 CompletableFuture.completedFuture(List.of(report("first", 0))),
                 new CompletableFuture<>(),
                 CompletableFuture.failedFuture(new IllegalStateException()));
-        var reports = new GroupReports(queries.iterator()::next);
+        var reports = new GroupReports<>(queries.iterator()::next);
 
         assertThat(reports.next(true).join()).containsExactly(report("first", 0));
         assertThat(reports.next(true).join()).containsExactly(report("first", 0));

@@ -81,6 +81,9 @@ class MonitoringTest {
             "disk_free_bytes",
             "disk_free_min_bytes",
             "topic_size_bytes",
+            "mirror_lag_records",
+            "mirror_lag_seconds",
+            "mirror_stopped_partitions",
             "group_active",
             "group_lag_records",
             "group_lag_seconds",
@@ -102,6 +105,9 @@ class MonitoringTest {
         cluster.start();
         client = RaftlogClient.connect(cluster.bootstrapServers());
         client.admin().createTopic(NewTopic.of("orders").withPartitions(6)).join();
+        client.admin()
+                .createTopic(NewTopic.of("copy").withPartitions(1).withConfig("mirror.source", "cluster/topic"))
+                .join();
         load = DaemonThreads.start("load", MonitoringTest::writeAndRead);
     }
 

@@ -16,6 +16,7 @@ import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.common.Futures;
+import io.raftlog.model.MirrorReport;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.Slow;
@@ -86,6 +87,26 @@ class TopicAndGroupPagesTest {
         assertThat(console.adminCalls)
                 .filteredOn(call -> call.contains("roup"))
                 .containsExactly("listGroupLags", "listGroupLags", "listGroupLags");
+    }
+
+    @Test
+    void theOverviewShowsTheLagOfAMirroredTopic() throws Exception {
+        Topic copy = admin.createTopic(
+                        NewTopic.of("copy").withPartitions(1).withConfig("mirror.source", "cluster/topic"))
+                .join();
+        var report = new MirrorReport("cluster/topic", 4_331, 10, 1, 1, true, "stopped at offset 10: <why>");
+        admin.copies()
+                .commit(
+                        MirrorReport.GROUP,
+                        List.of(new Copies.CommittedOffset(
+                                new PartitionId(copy.id(), 0), report.sourceEnd(), report.metadata())))
+                .join();
+
+        await().atMost(Duration.ofMinutes(1))
+                .untilAsserted(() -> assertThat(console.page("/"))
+                        .containsSubsequence(
+                                "Mirrored topics", "stopped", "4,321", "copy/0 stopped at offset 10: &lt;why"));
+        admin.deleteTopic("copy").join();
     }
 
     @Test

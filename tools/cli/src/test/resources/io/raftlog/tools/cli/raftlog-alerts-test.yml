@@ -24,7 +24,16 @@ tests:
   - {series: 'raftlog_logins_total{result="failed",node="2"}', values: '0+15x80'}
   - {series: 'raftlog_logins_total{result="failed",node="3"}', values: '0x8 3x72'}
   - {series: 'raftlog_denials_total{enforced="false",node="2"}', values: '0+15x80'}
+  - {series: 'raftlog_mirror_lag_seconds{cluster="prod",topic="orders",node="2"}', values: '0x8 0+15x72'}
+  - {series: 'raftlog_mirror_stopped_partitions{cluster="prod",topic="orders",node="2"}', values: '0x8 2x72'}
   alert_rule_test:
+  - {eval_time: 5m, alertname: RaftlogMirrorFallsBehind}
+  - eval_time: 10m
+    alertname: RaftlogMirrorFallsBehind
+    exp_alerts: [{exp_labels: {severity: warning, cluster: prod, topic: orders}, exp_annotations: {summary: "the mirror of orders is 465 s behind", run: "raftlog mirror status"}}]
+  - eval_time: 4m
+    alertname: RaftlogMirrorStopped
+    exp_alerts: [{exp_labels: {severity: critical, cluster: prod, topic: orders}, exp_annotations: {summary: "2 partitions of orders are no longer mirrored", run: "raftlog mirror status"}}]
   - {eval_time: 3m, alertname: RaftlogNodeDown}
   - eval_time: 4m
     alertname: RaftlogNodeDown

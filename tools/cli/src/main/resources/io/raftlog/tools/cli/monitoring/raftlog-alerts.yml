@@ -60,6 +60,17 @@ groups:
     for: 10m
     labels: {severity: warning}
     annotations: {summary: "{{ $labels.group }} is {{ $value }} s behind on {{ $labels.topic }}, and the lag grows", run: "raftlog group describe {{ $labels.group }}"}
+  # The lag also grows while no mirror runs, and while the source is down.
+  - alert: RaftlogMirrorFallsBehind
+    expr: max by (cluster, topic) (raftlog_mirror_lag_seconds) > 60
+    for: 5m
+    labels: {severity: warning}
+    annotations: {summary: "the mirror of {{ $labels.topic }} is {{ $value }} s behind", run: "raftlog mirror status"}
+  - alert: RaftlogMirrorStopped
+    expr: max by (cluster, topic) (raftlog_mirror_stopped_partitions) > 0
+    for: 1m
+    labels: {severity: critical}
+    annotations: {summary: "{{ $value }} partitions of {{ $labels.topic }} are no longer mirrored", run: "raftlog mirror status"}
   - alert: RaftlogWritesSlow
     expr: histogram_quantile(0.99, sum by (cluster, le) (rate(raftlog_produce_seconds_bucket[5m]))) > 1
     for: 5m

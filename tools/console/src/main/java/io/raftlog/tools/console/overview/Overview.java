@@ -3,6 +3,7 @@ package io.raftlog.tools.console.overview;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.MirrorLag;
 import io.raftlog.tools.admin.cluster.HealthView;
 import io.raftlog.tools.console.watch.ClusterSnapshot;
 import io.raftlog.tools.console.watch.GroupLags;
@@ -21,8 +22,10 @@ import java.util.stream.Collectors;
  * The view of {@code overview.jte}: whether the cluster is healthy, and what is going on in it.
  *
  * @param bytes the size of each topic on its leaders
+ * @param mirrors the mirrored topics, the worst first
  */
-public record Overview(ClusterSnapshot cluster, HealthView health, Map<String, Long> bytes, GroupLags lags) {
+public record Overview(
+        ClusterSnapshot cluster, HealthView health, Map<String, Long> bytes, GroupLags lags, List<MirrorLag> mirrors) {
     public static final int MAX_ROWS = 6;
 
     public static Section section() {
@@ -35,8 +38,12 @@ public record Overview(ClusterSnapshot cluster, HealthView health, Map<String, L
                 .collect(Collectors.groupingBy(
                         leader -> leader.getKey().topic(),
                         Collectors.summingLong(leader -> leader.getValue().sizeBytes())));
-        var view =
-                new Overview(cluster, cluster.health(), bytes, request.watch().groupLags());
+        var view = new Overview(
+                cluster,
+                cluster.health(),
+                bytes,
+                request.watch().groupLags(),
+                request.watch().mirrors());
         return Response.page("Overview", "overview.jte", view, "raftlog cluster health")
                 .every(Duration.ofSeconds(1));
     }

@@ -9,13 +9,16 @@ import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RaftlogException;
+import io.raftlog.model.MirrorLag;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.ErrorReport;
+import io.raftlog.tools.admin.topic.MirrorStatus;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -62,6 +65,7 @@ public final class ClusterWatch {
     private final Poll<List<Topic>> topics;
     private final Poll<PlacementDescription> placement;
     private final Poll<List<GroupLagListing>> groupLags;
+    private final Poll<List<MirrorLag>> mirrors;
     private final Series series = new Series();
     private final Map<NodeAddress, Poll<NodeStatus>> statuses = new ConcurrentHashMap<>();
     private final AtomicReference<Rates> rates = new AtomicReference<>(Rates.NONE);
@@ -73,6 +77,8 @@ public final class ClusterWatch {
         this.members = new Poll<>(admin::describeCluster, MEMBERS_INTERVAL, clock);
         this.topics = new Poll<>(admin::listTopics, METADATA_INTERVAL, clock);
         this.groupLags = new Poll<>(admin::listGroupLags, LAG_INTERVAL, clock);
+        this.mirrors = new Poll<>(
+                () -> MirrorStatus.of(admin, topics.last().value().orElse(List.of()), clock), METADATA_INTERVAL, clock);
         this.placement = new Poll<>(() -> admin.placement().describe(), METADATA_INTERVAL, clock);
     }
 
@@ -159,6 +165,17 @@ public final class ClusterWatch {
 
     private static Duration lagPause(Poll.State<List<GroupLagListing>> last) {
         return LAG_PAUSE_PER_GROUP.multipliedBy(last.value().map(List::size).orElse(0));
+    }
+
+    /** Returns the cached lag of the mirrored topics, the worst first; empty if the last call has failed. */
+    public List<MirrorLag> mirrors() throws InterruptedException {
+        await(mirrors.refresh(), SHORT_WAIT);
+        Poll.State<List<MirrorLag>> last = mirrors.last();
+        return last.value().filter(lags -> last.failure() == null).orElse(List.of()).stream()
+                .sorted(Comparator.comparingInt(MirrorLag::stopped)
+                        .thenComparingLong(MirrorLag::lagMs)
+                        .reversed())
+                .toList();
     }
 
     public Series series() {
