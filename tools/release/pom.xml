@@ -87,6 +87,11 @@
                 </data>
                 <data>
                   <type>file</type>
+                  <src>${project.basedir}/src/systemd/raftlog-mirror.service</src>
+                  <dst>/lib/systemd/system/raftlog-mirror.service</dst>
+                </data>
+                <data>
+                  <type>file</type>
                   <src>${project.basedir}/src/deb-files/default</src>
                   <dst>/etc/default/raftlog</dst>
                 </data>

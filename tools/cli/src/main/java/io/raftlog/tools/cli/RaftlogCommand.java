@@ -15,6 +15,7 @@ import io.raftlog.tools.cli.local.ConsoleCommand;
 import io.raftlog.tools.cli.local.LocalCommand;
 import io.raftlog.tools.cli.local.ServerCommand;
 import io.raftlog.tools.cli.local.SetupCommand;
+import io.raftlog.tools.cli.mirror.MirrorCommand;
 import io.raftlog.tools.cli.monitoring.GenerateCommand;
 import io.raftlog.tools.cli.records.ConsumeCommand;
 import io.raftlog.tools.cli.records.ProduceCommand;
@@ -81,6 +82,7 @@ final class RaftlogCommand implements Subcommand.Root {
                 QuotaCommand.class,
                 ProfileCommand.class,
                 WhoAmICommand.class,
+                MirrorCommand.class,
                 BackupCommand.class,
                 RestoreCommand.class,
                 BenchCommand.class));

@@ -1,4 +1,4 @@
-/** The settings with which Kafka's clients connect to a secured cluster. */
+/** Kafka's Java client in commands: its settings for a secured cluster, and the source of a mirror. */
 @NullMarked
 package io.raftlog.tools.kafka;
 

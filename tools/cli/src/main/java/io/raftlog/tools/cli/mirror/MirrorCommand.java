@@ -1,0 +1,237 @@
+package io.raftlog.tools.cli.mirror;
+
+import io.raftlog.client.admin.AccessCheck;
+import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.model.Acl.Operation;
+import io.raftlog.model.MirrorReport;
+import io.raftlog.model.SecurityMode;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.output.Table;
+import io.raftlog.tools.cli.command.Size;
+import io.raftlog.tools.kafka.KafkaSource;
+import io.raftlog.tools.mirror.AccessSync;
+import io.raftlog.tools.mirror.Mirror;
+import io.raftlog.tools.mirror.Refusals;
+import io.raftlog.tools.mirror.Source;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "mirror",
+        description =
+                "Copy a Kafka or another raftlog to this cluster, with the same offsets. Shows the plan; --apply follows the source until stopped.",
+        footer = {
+            "",
+            "Mirrored topics can be read, and refuse producers until they are promoted. The command never writes to Kafka.",
+            "It keeps no state, so it may be killed at any time, and two may run at once.",
+            "",
+            "Then:  raftlog mirror status     raftlog mirror compare --from ..     raftlog mirror promote --from .."
+        },
+        subcommands = {MirrorStatusCommand.class, MirrorCompare.class, MirrorPromote.class})
+public final class MirrorCommand extends SourceSubcommand {
+    /**
+     * The plan, as {@code -o json} prints it.
+     *
+     * @param access the changes of ACLs, quotas and users
+     * @param notes what is left out or changed
+     */
+    record PlanView(
+            boolean applied,
+            String source,
+            List<Row> topics,
+            List<String> groups,
+            List<String> access,
+            List<String> notes) {
+        /** @param offsets the offsets that the source has; markers and removed records count too */
+        record Row(
+                String name, int partitions, int replicas, long offsets, String action, Map<String, String> configs) {}
+
+        List<String> lines(String next) {
+            List<String> lines = new ArrayList<>();
+            lines.add((applied ? "mirroring " : "plan (nothing changed yet)   from ") + source + " · "
+                    + Units.plural(topics.size(), "topic") + " · "
+                    + Units.plural(topics.stream().mapToInt(Row::partitions).sum(), "partition") + " · offsets of "
+                    + Units.plural(groups.size(), "group"));
+            Table table = new Table("TOPIC", "PARTITIONS", "REPLICAS", "OFFSETS", "ACTION", "SETTINGS");
+            topics.forEach(topic -> table.row(
+                    topic.name(),
+                    topic.partitions(),
+                    topic.replicas(),
+                    Units.count(topic.offsets()),
+                    topic.action(),
+                    topic.configs().isEmpty()
+                            ? null
+                            : topic.configs().entrySet().stream()
+                                    .map(Object::toString)
+                                    .collect(Collectors.joining(" "))));
+            lines.addAll(topics.isEmpty() ? List.of() : table.lines());
+            lines.addAll(access);
+            notes.forEach(note -> lines.add("note: " + note));
+            if (!applied) {
+                lines.add("apply:  " + next);
+            }
+            return lines;
+        }
+    }
+
+    private static final Set<Operation> ON_TOPICS =
+            EnumSet.of(Operation.READ, Operation.WRITE, Operation.DELETE, Operation.ALTER, Operation.ALTER_CONFIGS);
+
+    @Option(
+            names = {"-c", "--config"},
+            paramLabel = "KEY=VALUE",
+            description = "A setting that all copies have in place of the source's. May be repeated.")
+    Map<String, String> configs = Map.of();
+
+    @Option(
+            names = {"-r", "--replicas"},
+            paramLabel = "COUNT",
+            description = "Replication factor of new topics. Default: this cluster's.")
+    int replicas;
+
+    @Option(
+            names = "--with-acls",
+            description =
+                    "Give this cluster exactly the source's ACLs and quotas. Others are removed, except those of your own user.")
+    boolean withAcls;
+
+    @Option(
+            names = "--max-rate",
+            paramLabel = "SIZE",
+            description = "Maximum read rate per second, such as 50MB. Default: no limit.")
+    @Nullable
+    Size rate;
+
+    @Option(
+            names = "--adopt",
+            description =
+                    "Make existing topics mirrors, for the way back after a promotion. They refuse producers from then on.")
+    boolean adopt;
+
+    @Option(
+            names = "--accept-gap",
+            description = "Continue after the source has deleted records or tombstones that were not copied.")
+    boolean acceptGap;
+
+    @Option(
+            names = "--skip-invalid-batches",
+            description = "Skip and report batches that cannot be copied. Their offsets stay unused.")
+    boolean skipInvalidBatches;
+
+    @Option(names = "--apply", description = "Copy, and follow the source until stopped.")
+    boolean apply;
+
+    @Override
+    ExitCode run(KafkaSource source) throws Exception {
+        if (rate != null && rate.bytes() < 1) {
+            throw CommandFailure.usage("--max-rate must be above 0");
+        }
+        requireTopics(source);
+        var options = new Mirror.Options(
+                Set.copyOf(topics),
+                Map.of(),
+                replicas,
+                configs,
+                adopt ? Mirror.Existing.ADOPT : Mirror.Existing.REFUSE,
+                rate == null ? 0 : rate.bytes(),
+                acceptGap,
+                skipInvalidBatches,
+                /* keepSettings= */ false);
+        try (var mirror = new Mirror(client(), source, options, new MirrorProgress(this::say, System::nanoTime))) {
+            var refusals = new Refusals();
+            var accessSync = new AccessSync(admin().security());
+            Mirror.Plan plan = mirror.plan(refusals);
+            requirePermissions(plan);
+            List<String> notes = new ArrayList<>(plan.notes());
+            List<String> access = planAccess(source, accessSync, notes, refusals);
+            boolean begins = apply && (partial || refusals.isEmpty());
+            output().print(
+                            view(begins, source, plan, access, notes),
+                            view -> view.lines(command() + (apply ? "" : " --apply")));
+            requireComplete(refusals, "these parts cannot be mirrored");
+            if (apply) {
+                mirror.follow(each -> {
+                    if (withAcls) {
+                        accessSync.apply(access(source, note -> {}), ChangeMode.APPLY, each);
+                    }
+                });
+            }
+        } catch (InterruptedException e) {
+            return ExitCode.INTERRUPTED;
+        }
+        return ExitCode.OK;
+    }
+
+    /** A missing permission would otherwise show only as a partition that never advances. */
+    private void requirePermissions(Mirror.Plan plan) throws ExecutionException, InterruptedException {
+        List<AccessCheck> needed = new ArrayList<>(List.of(AccessCheck.onGroup(Operation.READ, MirrorReport.GROUP)));
+        for (Operation operation : ON_TOPICS) {
+            if (!await(admin().security()
+                    .check(AccessCheck.onAllTopics(operation))
+                    .handle((allowed, denied) -> denied == null))) {
+                plan.topics().forEach(topic -> needed.add(AccessCheck.onTopic(operation, topic.name())));
+            }
+        }
+        require(needed);
+    }
+
+    private List<String> planAccess(KafkaSource source, AccessSync sync, List<String> notes, Refusals refusals)
+            throws Exception {
+        if (!withAcls) {
+            notes.add("ACLs and quotas are not copied; --with-acls copies them");
+            return List.of();
+        }
+        AccessSync.Access access = access(source, notes::add);
+        AccessSync.Changes changes = sync.changes(access);
+        sync.apply(access, ChangeMode.DRY_RUN, refusals);
+        if (!access.hasAcls()) {
+            notes.add("the source has no authorizer, so the ACLs of this cluster stay as they are");
+        }
+        if (!changes.missingLogins().isEmpty()) {
+            notes.add("passwords cannot be copied; create these users with raftlog user create: "
+                    + String.join(", ", changes.missingLogins()));
+        }
+        SecurityMode mode = await(admin().security().whoAmI()).mode();
+        if (mode != SecurityMode.ENFORCE && !access.copy().acls().isEmpty()) {
+            notes.add("this cluster is in the mode " + mode.label()
+                    + ", so it does not enforce ACLs; see raftlog security status");
+        }
+        return changes.lines();
+    }
+
+    private static PlanView view(
+            boolean applied, Source source, Mirror.Plan plan, List<String> access, List<String> notes) {
+        return new PlanView(
+                applied,
+                source.id(),
+                plan.topics().stream()
+                        .map(topic -> new PlanView.Row(
+                                topic.name(),
+                                topic.source().partitions(),
+                                topic.copy().replicationFactor(),
+                                topic.source()
+                                        .topicPartitions()
+                                        .flatMap(partition ->
+                                                Stream.ofNullable(plan.ranges().get(partition)))
+                                        .mapToLong(range -> range.end() - range.start())
+                                        .sum(),
+                                topic.action().name().toLowerCase(Locale.ROOT),
+                                topic.settings().configs()))
+                        .toList(),
+                plan.groups().stream().map(Source.Group::id).sorted().toList(),
+                access,
+                notes);
+    }
+}
