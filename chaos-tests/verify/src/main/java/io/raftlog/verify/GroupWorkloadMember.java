@@ -69,7 +69,7 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
         for (TopicPartition partition : List.copyOf(uncommitted.keySet())) {
             Map<TopicPartition, Long> next = Map.of(partition, uncommitted.remove(partition));
             EventPayload request = WorkloadJournal.offsets(next);
-            Details details = committing(group, reader.epoch());
+            Details details = committing(group, journal.generation(reader.epoch()));
             if (!journal.call(memberProcess, "commit", request, details, () -> {
                 reader.commit(next);
                 journal.counters().progressed("offset commits");
@@ -124,7 +124,7 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
     private void record(String function, Collection<TopicPartition> partitions) {
         EventPayload payload = EventPayload.keys(
                 partitions.stream().map(TopicScan::key).sorted().toList());
-        Details details = inGeneration(group, reader.epoch());
+        Details details = inGeneration(group, journal.generation(reader.epoch()));
         journal.recorder().invoke(memberProcess, function, payload, details);
         journal.recorder().ok(memberProcess, function, payload, details);
     }

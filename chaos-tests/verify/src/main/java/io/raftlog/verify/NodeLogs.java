@@ -38,6 +38,8 @@ final class NodeLogs {
         Instant now = Instant.now();
         long nanos = System.nanoTime();
         this.faults = faults.stream()
+                // A kill of a mirror or of its source names no nodes, and explains nothing in their logs.
+                .filter(fault -> !fault.nodes().isEmpty())
                 .map(fault -> new FaultPeriod(
                         FaultKind.parse(fault.kind()),
                         fault.nodes(),

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * One run of {@code raftlog verify}. Clients write and read while faults are injected. Then the faults are healed, the
@@ -32,7 +33,7 @@ import java.util.stream.Collectors;
  */
 public final class Verification {
     /** The timeout for a complete recovery after a fault or a start. */
-    private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
+    static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
 
     private final ClientLibrary clients;
 
@@ -42,14 +43,23 @@ public final class Verification {
      */
     private final Optional<Testbed> testbed;
 
+    /** The move with which the history begins, if the cluster is the target of a mirror. */
+    private final Optional<Migration> migration;
+
     private final VerifyPlan plan;
     private final Consumer<String> progress;
     private final long began = System.nanoTime();
     private final WorkloadCounters counters;
     private final List<String> problems = new ArrayList<>();
 
-    private Verification(ClientLibrary clients, Optional<Testbed> testbed, VerifyPlan plan, Consumer<String> progress) {
+    private Verification(
+            ClientLibrary clients,
+            Optional<Testbed> testbed,
+            Optional<Migration> migration,
+            VerifyPlan plan,
+            Consumer<String> progress) {
         this.clients = clients;
+        this.migration = migration;
         this.testbed = testbed;
         this.plan = plan;
         this.progress = progress;
@@ -74,6 +84,19 @@ public final class Verification {
     }
 
     /**
+     * Verifies a move to a cluster on this machine. The history begins on the migration's source.
+     *
+     * @param clients the client library, configured for the target
+     */
+    public static VerifyResult run(
+            Migration migration, Testbed target, ClientLibrary clients, VerifyPlan plan, Consumer<String> progress)
+            throws IOException, InterruptedException {
+        ReportFolder report = ReportFolder.create(plan.report());
+        migration.prepare();
+        return new Verification(clients, Optional.of(target), Optional.of(migration), plan, progress).run(report);
+    }
+
+    /**
      * Verifies any cluster with the workload only; no faults are injected.
      *
      * @throws UnhealthyClusterException if the cluster does not become healthy within {@code timeout}
@@ -91,25 +114,36 @@ public final class Verification {
             Consumer<String> progress)
             throws IOException, InterruptedException {
         ReportFolder report = ReportFolder.create(plan.report());
-        for (WorkloadPlan topic : plan.workload().topics()) {
+        createTopics(clients, testbed, plan.workload(), timeout);
+        // The run's clock starts here: all reported times are relative to this moment.
+        return new Verification(clients, testbed, Optional.empty(), plan, progress).run(report);
+    }
+
+    /** Creates the workload's topics, and waits until they are healthy. */
+    static void createTopics(ClientLibrary clients, Optional<Testbed> testbed, WorkloadPlan workload, Duration timeout)
+            throws IOException, InterruptedException {
+        for (WorkloadPlan topic : workload.topics()) {
             clients.createTopic(topic);
         }
-        List<String> unhealthy = awaitHealthy(clients, testbed, plan.workload(), timeout);
+        List<String> unhealthy = awaitHealthy(clients, testbed, workload, timeout);
         if (!unhealthy.isEmpty()) {
             throw new UnhealthyClusterException(unhealthy);
         }
-        // The run's clock starts here: all reported times are relative to this moment.
-        return new Verification(clients, testbed, plan, progress).run(report);
     }
 
     private VerifyResult run(ReportFolder report) throws IOException, InterruptedException {
-        List<InjectedFault> faults;
+        List<InjectedFault> faults = new ArrayList<>();
         Map<String, Long> finalReadCounts;
         ReplicaComparison replicas;
         try (HistoryRecorder recorder = HistoryRecorder.create(report.history())) {
             WorkloadJournal journal = new WorkloadJournal(recorder, counters);
-            try (Workload workload = new Workload(clients, testbed.map(Testbed::cluster), plan.workload(), journal)) {
-                faults = runWorkload(workload, journal);
+            try (Workload workload = migration.isPresent()
+                    ? Workload.portable(clients, plan.workload(), journal, 0)
+                    : Workload.complete(clients, testbed.map(Testbed::cluster), plan.workload(), journal)) {
+                faults.addAll(
+                        migration.isPresent()
+                                ? moveAndRunWorkload(migration.get(), workload, journal)
+                                : runWorkload(workload, journal));
                 finalReadCounts = restartAndRead(workload, journal);
             }
             replicas = testbed.isPresent()
@@ -122,6 +156,25 @@ public final class Verification {
         progress.accept("checking the history");
         return new RunSummary(plan, began, counters, faults, finalReadCounts, replicas, problems)
                 .write(report, nodes());
+    }
+
+    /** Runs the migration, and then the workload on its target. Returns the faults of both. */
+    private List<InjectedFault> moveAndRunWorkload(Migration move, Workload workload, WorkloadJournal journal)
+            throws InterruptedException {
+        if (!step("running the clients on the source", () -> move.useSource(journal, problems))) {
+            return move.faults();
+        }
+        // The run continues after a difference, so that the checker shows what it means for the clients.
+        step("comparing the copy with the source", move::compare);
+        if (!step("promoting the copy", () -> move.promote(journal))) {
+            return move.faults();
+        }
+        progress.accept("running the clients on the target");
+        List<InjectedFault> later = runWorkload(workload, journal);
+        Migration.require(journal, "sends after the move", counters.acknowledgedAfterRampUp());
+        Migration.require(journal, "kills after the move", later.size());
+        step("stopping the mirrors", move::stopMirrors);
+        return Stream.concat(move.faults().stream(), later.stream()).toList();
     }
 
     /** Runs the workload while injecting the planned faults, and returns the faults that were injected. */
@@ -143,10 +196,7 @@ public final class Verification {
             progress.accept("ending early: " + String.join("; ", problems));
         }
         testbedStep("healing all faults", Testbed::healAll);
-        problems.addAll(workload.finish().stream()
-                .map(name -> name + " hangs: one of its requests never completed")
-                .toList());
-        problems.addAll(workload.unexpectedFailures());
+        problems.addAll(workload.finish());
         return faults;
     }
 
@@ -193,28 +243,35 @@ public final class Verification {
     }
 
     /** Runs a step that needs the testbed. Does nothing for an external cluster. */
-    private void testbedStep(String what, TestbedStep step) {
-        testbed.ifPresent(own -> step(what, () -> step.run(own)));
+    private void testbedStep(String what, TestbedStep step) throws InterruptedException {
+        if (testbed.isPresent()) {
+            step(what, () -> step.run(testbed.get()));
+        }
     }
 
     private interface TestbedStep {
         void run(Testbed testbed) throws IOException;
     }
 
-    /** Runs a step. A failure is recorded as a problem instead of being thrown, so that the report is still written. */
-    private void step(String what, Step step) {
+    /**
+     * Runs a step, and returns whether it has succeeded. A failure is recorded as a problem instead of being thrown, so
+     * that the report is still written.
+     */
+    private boolean step(String what, Step step) throws InterruptedException {
         progress.accept(what);
         try {
             step.run();
+            return true;
         } catch (LocalClusterException e) {
             problems.add(what + ": " + e.getMessage() + " " + String.join("\n", e.advice()));
         } catch (IOException | RaftlogException e) {
             problems.add(what + ": " + e.getMessage());
         }
+        return false;
     }
 
     private interface Step {
-        void run() throws IOException;
+        void run() throws IOException, InterruptedException;
     }
 
     /** Waits until the cluster is healthy; returns the problems that remain after the timeout. */

@@ -37,44 +37,65 @@ final class Workload implements AutoCloseable {
     private final List<Thread> threads = new ArrayList<>();
     private final Queue<String> unexpectedFailures = new ConcurrentLinkedQueue<>();
 
-    /** @param cluster empty for an external cluster */
-    Workload(ClientLibrary library, Optional<LocalCluster> cluster, WorkloadPlan plan, WorkloadJournal journal) {
+    /**
+     * Creates all clients that the library supports.
+     *
+     * @param cluster empty for an external cluster
+     */
+    static Workload complete(
+            ClientLibrary library, Optional<LocalCluster> cluster, WorkloadPlan plan, WorkloadJournal journal) {
+        Workload workload = portable(library, plan, journal, 0);
+        library.ownWorkloads(plan, journal, workload.stop).forEach(workload::add);
+        if (plan.churn()) {
+            workload.add(new ChurnWorkload(cluster.orElseThrow(), plan, journal, workload.stop));
+        }
+        return workload;
+    }
+
+    /**
+     * Creates the clients that every library supports. Their only state is in the plan's topics and groups, so another
+     * workload can continue their history on a copy.
+     *
+     * @param base is added to the numbers of the writers, which are part of their values
+     */
+    static Workload portable(ClientLibrary library, WorkloadPlan plan, WorkloadJournal journal, int base) {
+        return new Workload(library, plan, journal, base);
+    }
+
+    private Workload(ClientLibrary library, WorkloadPlan plan, WorkloadJournal journal, int base) {
         counters = journal.counters();
         rate = plan.rate();
         for (int lane = 1; lane <= plan.lanes(); lane++) {
-            clients.add(new ProducerWorkload(lane, library, plan, journal, stop));
+            add(new ProducerWorkload(base + lane, library, plan, journal, stop));
         }
         for (int poller = 1; poller <= plan.pollers(); poller++) {
-            clients.add(new ConsumerWorkload(poller, library, plan, journal, stop));
+            add(new ConsumerWorkload(poller, library, plan, journal, stop));
         }
         for (int member = 1; member <= plan.members(); member++) {
-            clients.add(new GroupWorkload(member, library, plan, journal, stop));
+            add(new GroupWorkload(member, library, plan, journal, stop));
         }
-        clients.add(new EndOffsetWorkload(library, plan, journal, stop));
+        add(new EndOffsetWorkload(library, plan, journal, stop));
         stageStarts.add(clients.size());
         if (plan.copiers() > 0) {
-            addTransactions(library, plan, journal);
+            addTransactions(library, plan, journal, base);
         }
         stageStarts.add(clients.size());
-        clients.addAll(library.ownWorkloads(plan, journal, stop));
-        if (plan.churn()) {
-            clients.add(new ChurnWorkload(cluster.orElseThrow(), plan, journal, stop));
-        }
-        for (WorkloadClient client : clients) {
-            Thread thread = DaemonThreads.create("verify-" + client.name(), () -> runUntilStopped(client));
-            threads.add(thread);
-        }
     }
 
-    private void addTransactions(ClientLibrary library, WorkloadPlan plan, WorkloadJournal journal) {
+    private void add(WorkloadClient client) {
+        clients.add(client);
+        threads.add(DaemonThreads.create("verify-" + client.name(), () -> runUntilStopped(client)));
+    }
+
+    private void addTransactions(ClientLibrary library, WorkloadPlan plan, WorkloadJournal journal, int base) {
         for (int number = 1; number <= plan.copiers(); number++) {
-            int lane = number;
-            clients.add(new CopyWorkload(lane, library, plan, journal, stop));
+            int lane = base + number;
+            add(new CopyWorkload(lane, library, plan, journal, stop));
             library.transactionalSenders()
-                    .ifPresent(senders -> clients.add(new TransactionWorkload(lane, senders, plan, journal, stop)));
+                    .ifPresent(senders -> add(new TransactionWorkload(lane, senders, plan, journal, stop)));
         }
-        clients.add(new ConsumerWorkload(plan.pollers() + 1, library, plan.copies(), journal, stop));
-        clients.add(new EndOffsetWorkload(library, plan.copies(), journal, stop));
+        add(new ConsumerWorkload(plan.pollers() + 1, library, plan.copies(), journal, stop));
+        add(new EndOffsetWorkload(library, plan.copies(), journal, stop));
     }
 
     /**
@@ -96,7 +117,7 @@ final class Workload implements AutoCloseable {
      * Waits until as many sends are acknowledged as the workload plans per second. A timeout is not an error here,
      * because the checker reports long periods without acknowledgements.
      */
-    private void awaitOneSecondOfSends() throws InterruptedException {
+    void awaitOneSecondOfSends() throws InterruptedException {
         double target = counters.acknowledged() + rate;
         long deadline = System.nanoTime() + STAGE_TIMEOUT.toNanos();
         while (counters.acknowledged() < target && deadline - System.nanoTime() > 0) {
@@ -124,24 +145,23 @@ final class Workload implements AutoCloseable {
         }
     }
 
-    /** Returns the exceptions that clients threw, other than the expected {@link RaftlogException}. */
-    List<String> unexpectedFailures() {
-        return List.copyOf(unexpectedFailures);
-    }
-
-    /** Stops all clients and waits for them; returns the names of those that hang. */
+    /**
+     * Stops all clients and waits for them. Returns a problem for each client that hangs, and for each exception other
+     * than the expected {@link RaftlogException}.
+     */
     List<String> finish() throws InterruptedException {
         stop.request();
         long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
-        List<String> hanging = new ArrayList<>();
+        List<String> problems = new ArrayList<>();
         for (Thread thread : threads) {
             thread.join(
                     Math.max(1, Duration.ofNanos(deadline - System.nanoTime()).toMillis()));
             if (thread.isAlive()) {
-                hanging.add(thread.getName());
+                problems.add(thread.getName() + " hangs: one of its requests never completed");
             }
         }
-        return hanging;
+        problems.addAll(unexpectedFailures);
+        return problems;
     }
 
     /** Runs the final operations of all stopped clients in parallel, and returns the failures. */

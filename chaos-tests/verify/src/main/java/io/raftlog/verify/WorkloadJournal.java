@@ -31,6 +31,7 @@ public final class WorkloadJournal {
     private final HistoryRecorder recorder;
     private final WorkloadCounters counters;
     private final AtomicLong processes = new AtomicLong();
+    private volatile long firstGeneration;
 
     WorkloadJournal(HistoryRecorder recorder, WorkloadCounters counters) {
         this.recorder = recorder;
@@ -48,6 +49,16 @@ public final class WorkloadJournal {
     /** The counts of the workload with this name, for the report. */
     public Activity activity(String workload) {
         return counters.activities().computeIfAbsent(workload, name -> new Activity());
+    }
+
+    /** Notes that the groups have moved to another cluster, in which their generations begin again. */
+    void moved() {
+        firstGeneration = 1L << Integer.SIZE;
+    }
+
+    /** Returns a member's epoch as a generation that does not go back in a move. Zero means unknown, and stays zero. */
+    long generation(int epoch) {
+        return epoch == 0 ? 0 : firstGeneration + epoch;
     }
 
     /** A process number that was never used before. */

@@ -5,9 +5,11 @@ import io.raftlog.fault.FaultKind.Requirement;
 import io.raftlog.fault.GoneNode;
 import io.raftlog.fault.Testbed;
 import io.raftlog.fault.net.NodeCables;
+import io.raftlog.tools.admin.report.VerifyResult;
 import io.raftlog.tools.cluster.AnyPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalClusterException;
+import io.raftlog.verify.ConsumerRacks;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,6 +45,29 @@ record TestbedFactory(
         long seed,
         Consumer<String> notices) {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
+
+    /** A verification that uses a testbed. */
+    interface Run {
+        VerifyResult on(Testbed testbed) throws IOException, InterruptedException;
+    }
+
+    /** Runs a verification on a new testbed. Its files are kept unless the verification passes. */
+    VerifyResult verify(Run run) throws IOException, InterruptedException {
+        TemporaryResource<Testbed> testbed = start();
+        boolean passed = false;
+        try {
+            VerifyResult result = run.on(testbed.get());
+            passed = result.passed();
+            return result;
+        } finally {
+            testbed.finish(passed ? TestbedFactory::remove : this::keep);
+        }
+    }
+
+    /** The racks of the testbed's nodes, which the consumers get in turn. */
+    static ConsumerRacks consumerRacks(Testbed testbed) {
+        return new ConsumerRacks(testbed.nodes().stream().map(testbed::rackOf).toList());
+    }
 
     /** Creates the testbed, and blocks until its nodes are ready. If they fail to start, they are stopped. */
     TemporaryResource<Testbed> start() throws IOException {

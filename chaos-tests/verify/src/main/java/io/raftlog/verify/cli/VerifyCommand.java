@@ -3,7 +3,6 @@ package io.raftlog.verify.cli;
 import io.raftlog.broker.config.FoundingNodes;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.fault.FaultKind;
-import io.raftlog.fault.Testbed;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -20,6 +19,7 @@ import io.raftlog.verify.Verification;
 import io.raftlog.verify.VerifyPlan;
 import io.raftlog.verify.WorkloadPlan;
 import io.raftlog.verify.WorkloadUser;
+import io.raftlog.verify.kafka.KafkaCluster;
 import io.raftlog.verify.kafka.KafkaLibrary;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -132,6 +132,16 @@ public final class VerifyCommand extends Subcommand {
     Path upgradeFrom;
 
     @Option(
+            names = "--mirror",
+            arity = "0..1",
+            paramLabel = "KAFKA_LIBS",
+            description = "Verify a move with raftlog mirror. Kafka's clients use a source for half of the time, and"
+                    + " the promoted copy for the rest, while mirrors and nodes are killed. The source is a second"
+                    + " raftlog, or a Kafka broker from the jars in this directory or class path.")
+    @Nullable
+    String mirror;
+
+    @Option(
             names = "--seed",
             paramLabel = "N",
             description = "Seed of all random decisions. The same seed repeats the run, except for thread timing.")
@@ -153,7 +163,8 @@ public final class VerifyCommand extends Subcommand {
                     + " the run also tests trimming, retention, compaction and the recreation of topics, and"
                     + " --bootstrap-server can name any cluster that speaks Kafka's protocol. Default: raftlog, with"
                     + " additional transactions from Kafka's client if verify starts the cluster.")
-    WorkloadClient client = WorkloadClient.RAFTLOG;
+    @Nullable
+    WorkloadClient client;
 
     enum WorkloadClient {
         RAFTLOG,
@@ -179,6 +190,15 @@ public final class VerifyCommand extends Subcommand {
             throw CommandFailure.usage(
                     "--upgrade-from cannot be combined with --faults, --client kafka or --bootstrap-server");
         }
+        if (mirror != null
+                && (faults != null
+                        || secure
+                        || upgradeFrom != null
+                        || client == WorkloadClient.RAFTLOG
+                        || global().bootstrapServers != null)) {
+            throw CommandFailure.usage("--mirror cannot be combined with --faults, --secure, --upgrade-from,"
+                    + " --client raftlog or --bootstrap-server");
+        }
         // Turn logging off if Kafka's client is used, because it logs errors during ordinary rebalances.
         boolean withKafka =
                 client == WorkloadClient.KAFKA || (global().bootstrapServers == null && upgradeFrom == null);
@@ -188,9 +208,11 @@ public final class VerifyCommand extends Subcommand {
         ReportFolder.problemWith(folder).ifPresent(problem -> {
             throw CommandFailure.usage("--report: " + problem);
         });
-        VerifyResult result = global().bootstrapServers == null
-                ? verifyLocalCluster(runSeed, folder)
-                : verifyExternalCluster(runSeed, folder);
+        VerifyResult result = mirror != null
+                ? verifyMirror(mirror, runSeed, folder)
+                : global().bootstrapServers == null
+                        ? verifyLocalCluster(runSeed, folder)
+                        : verifyExternalCluster(runSeed, folder);
         output().print(result, VerifyView::lines);
         return exitCode(result);
     }
@@ -222,33 +244,51 @@ public final class VerifyCommand extends Subcommand {
                 client == WorkloadClient.KAFKA ? SHORT_INTERVALS : Map.of(),
                 runSeed,
                 this::say);
-        TemporaryResource<Testbed> testbed = factory.start();
-        boolean passed = false;
-        try {
+        return factory.verify(testbed -> {
             WorkloadPlan usual = workload("verify", runSeed);
             WorkloadPlan workload = churn ? usual.withChurn() : usual;
             VerifyPlan plan = upgradeFrom == null
                     ? VerifyPlan.random(workload, nodes(), racks, duration, kinds, folder, commandLine(runSeed))
                     : VerifyPlan.upgrade(workload, duration, folder, commandLine(runSeed));
-            LocalCluster cluster = testbed.get().cluster();
+            LocalCluster cluster = testbed.cluster();
             WorkloadUser user = WorkloadUser.create(cluster);
-            var consumerRacks = new ConsumerRacks(
-                    testbed.get().nodes().stream().map(cluster::rackOf).toList());
+            ConsumerRacks consumerRacks = TestbedFactory.consumerRacks(testbed);
             ClientLibrary kafka =
                     new KafkaLibrary(cluster.kafkaServers(), groupProtocol(runSeed), user.kafkaConfig(), consumerRacks);
             ClientLibrary clients = client == WorkloadClient.KAFKA
                     ? kafka
                     : new RaftlogLibrary(user.clientConfig(), kafka.transactionalSenders(), consumerRacks);
-            VerifyResult result = Verification.run(testbed.get(), clients, plan, progress());
-            passed = result.passed();
-            return result;
-        } finally {
-            if (passed) {
-                testbed.remove();
-            } else {
-                testbed.finish(factory::keep);
-            }
+            return Verification.run(testbed, clients, plan, progress());
+        });
+    }
+
+    /** @param libraries Kafka's jars; empty for a raftlog source */
+    private VerifyResult verifyMirror(String libraries, long runSeed, Path folder)
+            throws IOException, InterruptedException {
+        Optional<String> kafka =
+                libraries.isEmpty() ? Optional.empty() : KafkaCluster.classPath(libraries, stdio().directory());
+        if (!libraries.isEmpty() && kafka.isEmpty()) {
+            throw CommandFailure.usage(
+                    "--mirror: there is no Kafka broker in " + libraries,
+                    "name the directory libs of a Kafka distribution, or nothing for a raftlog source");
         }
+        say("starting " + nodes() + " nodes as a mirror of " + (kafka.isPresent() ? "Kafka" : "raftlog") + " · seed "
+                + runSeed);
+        Set<FaultKind> kinds = Set.of(FaultKind.KILL);
+        VerifyPlan plan = VerifyPlan.random(
+                workload("verify", runSeed),
+                nodes(),
+                racks,
+                duration.dividedBy(2),
+                kinds,
+                folder,
+                commandLine(runSeed));
+        var target = new TestbedFactory(nodes(), racks, false, kinds, Optional.empty(), Map.of(), runSeed, this::say);
+        var source = new TestbedFactory(MIN_NODES, 0, false, kinds, Optional.empty(), Map.of(), runSeed, this::say);
+        return target.verify(testbed -> {
+            var run = new MirrorRun(testbed, plan, groupProtocol(runSeed), progress());
+            return kafka.isPresent() ? run.fromKafka(kafka.get()) : source.verify(run::fromRaftlog);
+        });
     }
 
     private VerifyResult verifyExternalCluster(long runSeed, Path folder) throws Exception {
@@ -359,7 +399,8 @@ public final class VerifyCommand extends Subcommand {
                 + (partitions == null ? "" : " --partitions " + partitions)
                 + (secure ? " --secure" : "")
                 + (faults == null ? "" : " --faults " + faults)
-                + (client == WorkloadClient.RAFTLOG ? "" : " --client kafka")
+                + (client == WorkloadClient.KAFKA ? " --client kafka" : "")
+                + (mirror == null ? "" : (" --mirror " + mirror).stripTrailing())
                 + (upgradeFrom == null ? "" : " --upgrade-from " + upgradeFrom)
                 + (global().bootstrapServers == null ? "" : " -b " + global().bootstrapServers);
     }

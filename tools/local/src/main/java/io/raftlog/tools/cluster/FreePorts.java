@@ -9,13 +9,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Finds free loopback ports by counting up from a first port, so that a cluster usually gets the same ports. */
-final class FreePorts {
+public final class FreePorts {
     private static final int MAX_PORT = 65_535;
 
     private FreePorts() {}
 
     /** Returns {@code count} free ports at or above {@code first}, in increasing order. The ports are not reserved. */
-    static List<Integer> find(int first, int count) {
+    public static List<Integer> find(int first, int count) {
         List<Integer> found = new ArrayList<>();
         for (int port = first; port <= MAX_PORT && found.size() < count; port++) {
             if (isFree(port)) {
