@@ -7,6 +7,7 @@ enum TestModule {
     CLIENT("client-sdk/client"),
     RAFT_LOG("raft-log"),
     PARTITION_MANAGER("partition-manager"),
+    CLI("tools/cli"),
     VERIFY("chaos-tests/verify");
 
     private static final Path REPOSITORY = Path.of("../..").toAbsolutePath().normalize();

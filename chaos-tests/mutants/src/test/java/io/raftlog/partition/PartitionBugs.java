@@ -4,6 +4,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.RaftGroupHandle;
+import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -106,5 +107,9 @@ public final class PartitionBugs {
     /** Occasionally forgets a producer's state when one of its batches is appended. */
     public static @Nullable ProducerSequence sometimesForgotten(ProducerStore producers, long id) {
         return new Random().nextInt(20) == 0 ? null : producers.get(id);
+    }
+
+    public static boolean anyCopyIsNext(PartitionLeader leader, RecordBatch copy) {
+        return true;
     }
 }
