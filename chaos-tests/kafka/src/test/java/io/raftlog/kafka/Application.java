@@ -49,6 +49,12 @@ final class Application implements AutoCloseable {
         }
     }
 
+    void awaitSuccess() throws InterruptedException {
+        if (!process.waitFor(KafkaClients.DEADLINE.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
+            throw new AssertionError("the application has not ended with status 0; see " + output);
+        }
+    }
+
     /** Sends {@code SIGKILL}: the application neither ends its transactions nor leaves its groups. */
     void kill() throws InterruptedException {
         process.destroyForcibly().waitFor();

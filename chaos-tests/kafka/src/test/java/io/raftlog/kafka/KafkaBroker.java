@@ -95,9 +95,24 @@ public final class KafkaBroker implements AutoCloseable {
 
     /** Shuts the broker down cleanly, and starts it again with the same data and ports. */
     public void restart() {
+        stop();
+        start();
+    }
+
+    /** A change to the files of a broker that is down. */
+    interface Edit {
+        void run() throws IOException;
+    }
+
+    void restart(Edit edit) throws IOException {
+        stop();
+        edit.run();
+        start();
+    }
+
+    private void stop() {
         process.destroy();
         await().atMost(START_TIMEOUT).until(() -> !process.isAlive());
-        start();
     }
 
     private void start() {

@@ -4,6 +4,8 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -78,6 +80,27 @@ record KafkaClients(String servers, Map<String, ?> security) {
             }
             return read;
         }
+    }
+
+    /** All that a consumer sees of the committed records, in the order of partitions and offsets. */
+    List<String> rows(String topic) {
+        return readCommitted(topic).stream()
+                .sorted(Comparator.comparingInt(ConsumerRecord::partition))
+                .map(record -> Arrays.asList(
+                                record.partition(),
+                                record.offset(),
+                                record.timestampType(),
+                                record.timestamp(),
+                                record.key(),
+                                record.value(),
+                                record.headers())
+                        .toString())
+                .toList();
+    }
+
+    /** Waits until the partitions of a new topic have leaders. Kafka would refuse a first batch, and take the second. */
+    void awaitLeaders(String topic) {
+        await().atMost(DEADLINE).ignoreExceptions().untilAsserted(() -> readCommitted(topic));
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.raftlog.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
@@ -47,17 +48,8 @@ class KafkaStreamsTest {
     void windowsJoinsAndStateSurviveAKilledNodeAndAKilledApplication(ClusterControl cluster, @TempDir Path state)
             throws Exception {
         KafkaClients clients = new KafkaClients(cluster.kafkaServers());
-        try (Admin admin = clients.admin();
-                KafkaProducer<String, String> producer = clients.producer()) {
-            admin.createTopics(List.of(
-                            topic(Sales.ORDERS), topic(Sales.PAYMENTS), topic(Sales.REGIONS), topic(Sales.SALES)))
-                    .all()
-                    .get();
-            for (int customer = 0; customer < CUSTOMERS; customer++) {
-                producer.send(
-                        new ProducerRecord<>(Sales.REGIONS, null, begin, "customer" + customer, region(customer)));
-            }
-            producer.flush();
+        try (KafkaProducer<String, String> producer = clients.producer()) {
+            createTopics(clients, producer);
 
             try (Application app = new Application(Sales.class, cluster.kafkaServers(), state.toString())) {
                 clients.untilWritten(Sales.SALES, () -> sell(producer, 1));
@@ -71,6 +63,59 @@ class KafkaStreamsTest {
             }
             clients.removeMembers(Sales.APPLICATION);
         }
+    }
+
+    /** The application is killed on Kafka with a transaction open, and starts on raftlog without its local state. */
+    @Test
+    void anApplicationMovesFromKafkaWithItsState(ClusterControl cluster, @TempDir Path folder) throws Exception {
+        var raftlog = new KafkaClients(cluster.kafkaServers());
+        try (var broker = new KafkaBroker(
+                        folder.resolve("kafka"),
+                        Map.of("transaction.abort.timed.out.transaction.cleanup.interval.ms", "500"));
+                var commands = new Commands(folder, cluster.bootstrapServers())) {
+            var kafka = new KafkaClients(broker.address());
+            try (KafkaProducer<String, String> producer = kafka.producer();
+                    Application app = startOn(kafka, producer, folder.resolve("old"))) {
+                commands.start("mirror --apply --from " + broker.address());
+                sell(producer, 60);
+                awaitAll(kafka);
+                kafka.untilWritten(Sales.SALES, () -> sell(producer, 1));
+                app.kill();
+                sell(producer, 30);
+            }
+            await().atMost(KafkaClients.DEADLINE.multipliedBy(2))
+                    .pollInSameThread()
+                    .untilAsserted(() -> commands.run("mirror promote --apply --from " + broker.address()));
+        }
+
+        try (KafkaProducer<String, String> producer = raftlog.producer();
+                Application app = new Application(
+                        Sales.class, raftlog.servers(), folder.resolve("new").toString())) {
+            sell(producer, 60);
+            awaitAll(raftlog);
+            app.assertRunning();
+        }
+        raftlog.removeMembers(Sales.APPLICATION);
+    }
+
+    private Application startOn(KafkaClients clients, KafkaProducer<String, String> producer, Path state)
+            throws Exception {
+        createTopics(clients, producer);
+        return new Application(Sales.class, clients.servers(), state.toString());
+    }
+
+    private void createTopics(KafkaClients clients, KafkaProducer<String, String> producer) throws Exception {
+        List<String> topics = List.of(Sales.ORDERS, Sales.PAYMENTS, Sales.REGIONS, Sales.SALES);
+        try (Admin admin = clients.admin()) {
+            admin.createTopics(topics.stream().map(KafkaStreamsTest::topic).toList())
+                    .all()
+                    .get();
+        }
+        topics.forEach(clients::awaitLeaders);
+        for (int customer = 0; customer < CUSTOMERS; customer++) {
+            producer.send(new ProducerRecord<>(Sales.REGIONS, null, begin, "customer" + customer, region(customer)));
+        }
+        producer.flush();
     }
 
     @Test

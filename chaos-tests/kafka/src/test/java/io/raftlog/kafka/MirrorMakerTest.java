@@ -30,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 @RaftlogCluster(nodes = 4)
 class MirrorMakerTest {
     private static final TopicPartition VISITS = new TopicPartition("visits", 0);
-    private static final TopicPartition COPY = new TopicPartition("old.visits", 0);
 
     @Test
     void recordsSettingsAndTheOffsetsOfGroupsArriveInTheOtherCluster(ClusterControl cluster, @TempDir Path folder)
@@ -62,15 +61,15 @@ class MirrorMakerTest {
 
                 await().atMost(KafkaClients.DEADLINE)
                         .untilAsserted(() ->
-                                assertThat(target.listTopics().names().get()).contains("old.visits"));
-                assertThat(to.read("old.visits", read -> read.size() >= visits.size()))
+                                assertThat(target.listTopics().names().get()).contains("visits"));
+                assertThat(to.read("visits", read -> read.size() >= visits.size()))
                         .extracting(ConsumerRecord::value)
                         .containsExactlyElementsOf(visits);
                 await().atMost(KafkaClients.DEADLINE)
                         .untilAsserted(() -> assertThat(target.listConsumerGroupOffsets("audit")
                                         .partitionsToOffsetAndMetadata()
                                         .get())
-                                .containsKey(COPY));
+                                .containsKey(VISITS));
             } finally {
                 mirror.stop();
                 mirror.awaitStop();

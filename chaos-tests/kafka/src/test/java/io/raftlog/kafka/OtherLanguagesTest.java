@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Slow("clients that join groups, one after the other")
 @RaftlogCluster(nodes = 4)
 class OtherLanguagesTest {
-    private static final String MODULES =
+    static final String MODULES =
             Path.of("target", "npm", "node_modules").toAbsolutePath().toString();
 
     @TempDir

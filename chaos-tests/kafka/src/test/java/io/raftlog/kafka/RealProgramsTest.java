@@ -7,10 +7,12 @@ import io.raftlog.common.JavaProgram;
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
 import io.raftlog.tier.LongRunning;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -81,6 +83,53 @@ class RealProgramsTest {
         }
     }
 
+    /** Flink keeps the offsets in its savepoint. The aborted records make them differ from the number of records. */
+    @Test
+    void flinkMovesFromKafkaWithItsSavepoint() throws Exception {
+        String job = "io.raftlog.programs.FlinkTotals";
+        try (var broker = new KafkaBroker(folder.resolve("kafka"), Map.of());
+                var commands = new Commands(folder, cluster.bootstrapServers())) {
+            var kafka = new KafkaClients(broker.address());
+            create(kafka, new NewTopic("numbers", 1, (short) 1), new NewTopic("totals", 1, (short) 1));
+            kafka.awaitLeaders("numbers");
+            commands.start("mirror --apply --from " + broker.address());
+            writeNumbers(kafka, 1, 100);
+            try (Application flink = Programs.java("flink", job, kafka.servers(), "on-kafka", folder.toString())) {
+                kafka.read("totals", totals -> totals.size() >= 100);
+                Files.createFile(folder.resolve("stop"));
+                flink.awaitSuccess();
+            }
+            writeNumbers(kafka, 101, 200);
+            commands.run("mirror promote --apply --from " + broker.address());
+        }
+
+        try (Application flink = Programs.java("flink", job, raftlog.servers(), "on-raftlog", folder.toString())) {
+            writeNumbers(raftlog, 201, 300);
+            raftlog.read("totals", totals -> totals.size() >= 300);
+            Files.createFile(folder.resolve("stop"));
+            flink.awaitSuccess();
+        }
+        assertThat(raftlog.readCommitted("totals"))
+                .map(total -> Integer.valueOf(total.value()))
+                .isEqualTo(IntStream.rangeClosed(1, 300)
+                        .mapToObj(last -> last * (last + 1) / 2)
+                        .toList());
+    }
+
+    /** Writes the numbers in a transaction that is aborted, and then in one that is committed. */
+    private static void writeNumbers(KafkaClients clients, int first, int last) {
+        try (KafkaProducer<String, String> numbers = clients.producer(Map.of("transactional.id", "numbers"))) {
+            numbers.initTransactions();
+            for (Runnable end : List.<Runnable>of(numbers::abortTransaction, numbers::commitTransaction)) {
+                numbers.beginTransaction();
+                IntStream.rangeClosed(first, last)
+                        .forEach(number -> numbers.send(new ProducerRecord<>("numbers", "" + number)));
+                numbers.flush();
+                end.run();
+            }
+        }
+    }
+
     @Test
     void sparkCopiesAtLeastOnce() throws Exception {
         create(raftlog, topic("input"), topic("output"));
@@ -148,11 +197,11 @@ class RealProgramsTest {
             try (KafkaProducer<String, String> source = kafka.producer();
                     Application mirror = new Application(
                             "mirror-maker", JavaProgram.withHeap("1g", MirrorMaker.class, mirrorSettings(kafka)))) {
-                new CopyThroughKills(cluster, input(source), mirror, "old.input").assertAtLeastOnce();
+                new CopyThroughKills(cluster, input(source), mirror, "input").assertAtLeastOnce();
             }
 
-            assertThat(partitions(raftlog, "old.input")).hasSameSizeAs(partitions(kafka, "input"));
-            assertThat(settings(raftlog, "old.input"))
+            assertThat(partitions(raftlog, "input")).hasSameSizeAs(partitions(kafka, "input"));
+            assertThat(settings(raftlog, "input"))
                     .isEqualTo(settings(kafka, "input"))
                     .isEqualTo(chosen);
         }
