@@ -126,7 +126,8 @@ class GrpcPermissionsTest {
             ListTransactions | |
             HoldTransactions | | alter cluster
             HoldTransactions | | cluster-action cluster
-            AwaitMarkers | |
+            AwaitMarkers | | describe topic *
+            AwaitMarkers | topic_ids: $orders | describe topic orders
             AbortTransaction | transactional_id: "busy/$uuid" | read group busy
             AbortTransaction | transactional_id: "other" | write transactional-id other | NOT_FOUND
             AbortTransaction | transactional_id: "other" | alter cluster | NOT_FOUND

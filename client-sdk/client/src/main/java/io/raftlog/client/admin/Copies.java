@@ -65,7 +65,7 @@ public interface Copies {
      * Waits until every transaction that was decided before this call has its markers and its offsets. If two calls return the
      * same fingerprint, no transaction was committed or aborted between them.
      *
-     * @param topicIds the topics whose markers are waited for; empty for all
+     * @param topicIds the topics whose markers are waited for, which the caller must be allowed to describe; empty for all
      */
     CompletableFuture<Long> awaitMarkers(List<UUID> topicIds);
 

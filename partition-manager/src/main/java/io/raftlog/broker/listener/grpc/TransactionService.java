@@ -2,6 +2,7 @@ package io.raftlog.broker.listener.grpc;
 
 import static io.raftlog.broker.access.Permission.Operation.ALTER;
 import static io.raftlog.broker.access.Permission.Operation.CLUSTER_ACTION;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
 import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
 import io.raftlog.broker.access.Permission;
@@ -58,7 +59,11 @@ final class TransactionService {
         });
         endpoints.unary(
                 TransactionsGrpc.getAwaitMarkersMethod(),
-                request -> List.of(),
+                request -> request.getTopicIdsCount() == 0
+                        ? List.of(DESCRIBE.allTopics())
+                        : request.getTopicIdsList().stream()
+                                .map(id -> DESCRIBE.topic(Protos.uuid("topic_ids", id)))
+                                .toList(),
                 (caller, request) -> transactions.awaitMarkers(request));
     }
 

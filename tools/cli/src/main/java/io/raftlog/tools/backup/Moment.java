@@ -1,5 +1,6 @@
 package io.raftlog.tools.backup;
 
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.Copies.CommittedOffset;
@@ -7,6 +8,7 @@ import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.Futures;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.MirrorReport;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
@@ -42,7 +44,11 @@ record Moment(List<Topic> topics, Map<String, List<CommittedOffset>> offsets, Ma
     /** @param names the topics; empty for all */
     static Moment take(Admin admin, Set<String> names) throws Exception {
         Copies copies = admin.copies();
-        List<UUID> topicIds = names.isEmpty()
+        boolean ofAllTopics = names.isEmpty()
+                && Workers.await(admin.security()
+                        .check(AccessCheck.onAllTopics(Operation.DESCRIBE))
+                        .handle((allowed, denied) -> denied == null));
+        List<UUID> topicIds = ofAllTopics
                 ? List.of()
                 : topics(copies, names).stream().map(Topic::id).toList();
         long fingerprint = Workers.await(copies.awaitMarkers(topicIds));
