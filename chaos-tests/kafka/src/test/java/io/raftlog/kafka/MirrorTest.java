@@ -160,6 +160,9 @@ class MirrorTest {
         admin.alterConsumerGroupOffsets("rewound", Map.of(busy, new OffsetAndMetadata(0)))
                 .all()
                 .get();
+        admin.alterConsumerGroupOffsets("reset", Map.of(busy, new OffsetAndMetadata(2)))
+                .all()
+                .get();
         assertThat(commands.run("mirror compare" + from("busy"))).startsWith("equal");
         try (Admin target = raftlog.admin()) {
             target.alterConsumerGroupOffsets("rewound", Map.of(busy, new OffsetAndMetadata(1)))
@@ -167,9 +170,16 @@ class MirrorTest {
                     .get();
         }
 
+        mirror.kill();
+        admin.alterConsumerGroupOffsets("reset", Map.of(busy, new OffsetAndMetadata(0)))
+                .all()
+                .get();
+        assertThat(commands.fail("mirror compare" + from("busy"))).contains("1 difference", "group \"reset\"");
+
         assertThat(commands.run("mirror promote --apply" + from("busy")))
                 .containsPattern("busy +2\n")
-                .contains("group \"rewound\" keeps offset 1 on the target, where the source has 0");
+                .contains("group \"rewound\" keeps offset 1 on the target, where the source has 0")
+                .doesNotContain("\"reset\"");
 
         try (KafkaProducer<String, String> producer = raftlog.producer()) {
             assertThat(producer.send(new ProducerRecord<>("busy", "mine")).get().offset())
@@ -178,7 +188,8 @@ class MirrorTest {
                     .hasCauseInstanceOf(PolicyViolationException.class);
         }
         write("busy", 1, Map.of());
-        mirror.awaitOutput("busy/0 is promoted, but the source has records from offset 2 on");
+        commands.start("mirror --apply" + from("busy,later"))
+                .awaitOutput("busy/0 is promoted, but the source has records from offset 2 on");
     }
 
     @Test
@@ -238,6 +249,24 @@ class MirrorTest {
                 .map(ConsumerRecord::offset)
                 .hasSize(15)
                 .doesNotContain(10L);
+    }
+
+    @Test
+    @LongRunning("a batch of 17 MiB")
+    void aBatchAboveTheLimitStopsItsPartition() throws Exception {
+        create("huge", 1, Map.of("max.message.bytes", "20000000"));
+        write("huge", 3, Map.of());
+        try (KafkaProducer<String, String> producer = kafka.producer(Map.of("max.request.size", 20_000_000))) {
+            producer.send(new ProducerRecord<>("huge", "x".repeat(17 << 20))).get();
+        }
+        write("huge", 3, Map.of());
+
+        commands.start("mirror --apply" + from("huge"))
+                .awaitOutput("huge/0 stopped at offset 3", "--skip-invalid-batches")
+                .kill();
+        commands.start("mirror --apply --skip-invalid-batches" + from("huge")).awaitOutput("in sync");
+
+        assertThat(raftlog.readCommitted("huge")).map(ConsumerRecord::offset).containsExactly(0L, 1L, 2L, 4L, 5L, 6L);
     }
 
     @Test

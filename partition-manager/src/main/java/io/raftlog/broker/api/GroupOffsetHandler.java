@@ -144,7 +144,11 @@ record GroupOffsetHandler(
         RequestException.throwIfPresent(view.refusal(READ.topic(topic.id())));
         RequestException.throwIfPresent(TopicRules.checkPartition(topic, partition.partition()));
         var offset = new Offset(
-                partition, topic.name(), requested.getOffset(), requested.getLeaderEpoch(), requested.getMetadata());
+                partition,
+                topic.name(),
+                requested.getOffset(),
+                restored ? Offset.COPIED : requested.getLeaderEpoch(),
+                requested.getMetadata());
         String name = topic.name() + "/" + partition.partition();
         if (offset.offset() < 0) {
             throw RequestException.invalid("offset " + offset.offset() + " of " + name + " is below 0");
@@ -297,7 +301,8 @@ record GroupOffsetHandler(
         int initialCount = offsets.initialPartitionCounts().getOrDefault(partition.topicId(), Integer.MAX_VALUE);
         return result.setTopic(offset.topic())
                 .setOffset(offset.offset())
-                .setLeaderEpoch(offset.leaderEpoch())
+                .setLeaderEpoch(Math.max(-1, offset.leaderEpoch()))
+                .setCopied(offset.leaderEpoch() == Offset.COPIED)
                 .setMetadata(offset.metadata())
                 .setAddedSince(partition.partition() >= initialCount)
                 .build();

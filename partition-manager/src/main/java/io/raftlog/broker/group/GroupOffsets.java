@@ -32,9 +32,15 @@ public record GroupOffsets(Map<PartitionId, Offset> offsets, Map<UUID, Integer> 
      *
      * @param topic the name of the partition's topic, because the coordinator stores offsets by topic name
      * @param offset -1 if there is none
-     * @param leaderEpoch -1 if unknown
+     * @param leaderEpoch -1 if unknown, or {@link #COPIED}
      */
     public record Offset(PartitionId partition, String topic, long offset, int leaderEpoch, String metadata) {
+        /**
+         * The leader epoch of an offset from another cluster, whose epochs mean nothing here. A mirror tells its own commits
+         * by it. Clients get -1 instead.
+         */
+        public static final int COPIED = Integer.MIN_VALUE + 1;
+
         public static final Comparator<Offset> BY_PARTITION = Comparator.comparing(Offset::topic)
                 .thenComparing(offset -> offset.partition().partition());
 

@@ -17,8 +17,17 @@ import java.util.concurrent.CompletableFuture;
  */
 @Unstable
 public interface Copies {
-    /** An offset that a group has committed. */
-    record CommittedOffset(PartitionId partition, long offset, String metadata) {}
+    /**
+     * An offset that a group has committed.
+     *
+     * @param copied whether {@link #commit} has written it, and not a consumer or a reset
+     */
+    record CommittedOffset(PartitionId partition, long offset, String metadata, boolean copied) {
+        /** An offset as {@link #commit} writes it. */
+        public CommittedOffset(PartitionId partition, long offset, String metadata) {
+            this(partition, offset, metadata, true);
+        }
+    }
 
     /**
      * The end of a partition.

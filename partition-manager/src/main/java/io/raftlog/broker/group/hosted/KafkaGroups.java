@@ -1,6 +1,7 @@
 package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
 import io.raftlog.broker.runtime.RequestException;
@@ -526,6 +527,7 @@ public final class KafkaGroups {
 
         return groups.confirmLeadership()
                 .thenCompose(confirmed -> offsets(known, stable))
+                .thenApply(KafkaGroups::withoutCopyMarks)
                 .thenApply(found -> found.setTopics(
                         Stream.concat(found.topics().stream(), refused.stream()).toList()))
                 .exceptionally(failure -> {
@@ -543,6 +545,14 @@ public final class KafkaGroups {
                 ? epoch.readLatest(
                         "offsets", request.groupId(), operations -> operations.fetchOffsets(request, Long.MAX_VALUE))
                 : epoch.read("offsets", request.groupId(), (operations, end) -> operations.fetchOffsets(request, end)));
+    }
+
+    private static OffsetFetchResponseGroup withoutCopyMarks(OffsetFetchResponseGroup group) {
+        group.topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .filter(partition -> partition.committedLeaderEpoch() == Offset.COPIED)
+                .forEach(partition -> partition.setCommittedLeaderEpoch(-1));
+        return group;
     }
 
     private static OffsetFetchResponseTopics refused(OffsetFetchRequestTopics topic, Errors error) {

@@ -424,27 +424,32 @@ public final class Comparison {
     }
 
     private void compareGroups(List<Source.Group> groups, Map<TopicPartition, Topic> compared) throws Exception {
-        Set<String> behind = new TreeSet<>();
+        Set<String> wrong = new TreeSet<>();
         Set<String> ahead = new TreeSet<>();
         awaitZero(() -> {
-            behind.clear();
+            wrong.clear();
             ahead.clear();
             var onTarget =
                     Workers.await(Futures.inBatches(groups, 64, group -> GroupSync.committed(copies, group.id())));
+            // The source is read last, so a copied offset that is ahead of it was lowered there.
+            Map<String, Source.Group> latest =
+                    source.groups(new Refusals()).stream().collect(Collectors.toMap(Source.Group::id, group -> group));
             for (int i = 0; i < groups.size(); i++) {
-                compareGroup(groups.get(i), onTarget.get(i), compared, behind, ahead);
+                Source.Group group = groups.get(i);
+                compareGroup(group, latest.getOrDefault(group.id(), group), onTarget.get(i), compared, wrong, ahead);
             }
-            return (long) behind.size();
+            return (long) wrong.size();
         });
-        differences.addAll(behind);
+        differences.addAll(wrong);
         notes.addAll(ahead);
     }
 
     private static void compareGroup(
             Source.Group group,
+            Source.Group latest,
             Map<PartitionId, CommittedOffset> onTarget,
             Map<TopicPartition, Topic> compared,
-            Set<String> behind,
+            Set<String> wrong,
             Set<String> ahead) {
         group.offsets().forEach((partition, offset) -> {
             Topic copy = compared.get(partition);
@@ -452,9 +457,13 @@ public final class Comparison {
             String line = "group \"" + Names.printable(group.id()) + "\" is at offset " + offset.offset() + " of "
                     + partition + " on the source, and " + (found == null ? "has none" : "at " + found.offset())
                     + " on the target";
-            if (copy != null && (found == null || found.offset() < offset.offset())) {
-                behind.add(line);
-            } else if (found != null && found.offset() > offset.offset() && !group.active()) {
+            long now = latest.offsets().getOrDefault(partition, offset).offset();
+            if (copy != null
+                    && (found == null
+                            || found.offset() < Math.min(offset.offset(), now)
+                            || (found.copied() && found.offset() > Math.max(offset.offset(), now)))) {
+                wrong.add(line);
+            } else if (found != null && !found.copied() && found.offset() > offset.offset() && !group.active()) {
                 ahead.add(line + ", which is right if its consumers have moved");
             }
         });

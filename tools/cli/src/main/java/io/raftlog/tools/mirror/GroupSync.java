@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Commits the offsets of the source's groups on the target. Consumers may move first, so it leaves a group with members alone,
- * and lowers an offset only if the source has lowered it and nobody has committed another one on the target.
+ * and lowers only an offset that a mirror has committed.
  *
  * <p>Confined to one thread.
  */
@@ -37,11 +37,14 @@ final class GroupSync {
 
     private final RaftlogClient client;
     private final Copies copies;
+    private final boolean isLive;
 
     /** The source's offsets when each group was last compared with the target. */
     private final Map<String, Map<PartitionId, CommittedOffset>> synced = new HashMap<>();
 
-    GroupSync(RaftlogClient client) {
+    /** @param isLive whether consumers can come from the source; if not, a group with members is refused */
+    GroupSync(RaftlogClient client, boolean isLive) {
+        this.isLive = isLive;
         this.client = client;
         this.copies = client.admin().copies();
     }
@@ -54,15 +57,16 @@ final class GroupSync {
         if (changed.isEmpty()) {
             return;
         }
-        Workers.await(client.admin().listGroups()).stream()
-                .filter(group -> group.members() > 0)
-                .map(GroupListing::groupId)
-                .forEach(changed::remove);
+        for (GroupListing group : Workers.await(client.admin().listGroups())) {
+            if (group.members() > 0 && changed.remove(group.groupId()) && !isLive) {
+                refusals.add(label(group.groupId()) + " has running members", "stop them until the restore is done");
+            }
+        }
         refusals.attemptAll(List.copyOf(changed), GroupSync::label, group -> {
                     Map<PartitionId, CommittedOffset> now = offsets.getOrDefault(group, Map.of());
-                    Map<PartitionId, CommittedOffset> before = synced.getOrDefault(group, Map.of());
+
                     return committed(copies, group)
-                            .thenCompose(onTarget -> commit(copies, group, due(now, before, onTarget)))
+                            .thenCompose(onTarget -> commit(copies, group, due(now, onTarget)))
                             .thenApply(done -> now);
                 })
                 .forEach(synced::put);
@@ -101,15 +105,14 @@ final class GroupSync {
     }
 
     private static List<CommittedOffset> due(
-            Map<PartitionId, CommittedOffset> source,
-            Map<PartitionId, CommittedOffset> before,
-            Map<PartitionId, CommittedOffset> target) {
+            Map<PartitionId, CommittedOffset> source, Map<PartitionId, CommittedOffset> target) {
+
         return source.values().stream()
                 .filter(offset -> {
                     CommittedOffset current = target.get(offset.partition());
                     return current == null
                             || offset.offset() > current.offset()
-                            || (!offset.equals(current) && current.equals(before.get(offset.partition())));
+                            || (current.copied() && !offset.equals(current));
                 })
                 .toList();
     }

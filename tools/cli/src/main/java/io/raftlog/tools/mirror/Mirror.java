@@ -176,7 +176,7 @@ public final class Mirror implements AutoCloseable {
         this.listener = listener;
         this.existing = options.existing();
         this.topicSync = new TopicSync(client, source.id(), options);
-        this.groupSync = new GroupSync(client);
+        this.groupSync = new GroupSync(client, source.isLive());
         this.copier = new Copier(source.fetcher(), clock, options.bytesPerSecond());
         this.context = new PartitionMirror.Context(
                 client.admin().copies(), copier, clock, new Semaphore(MAX_TAIL_READS), options, listener);

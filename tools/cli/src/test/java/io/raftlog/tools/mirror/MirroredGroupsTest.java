@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.Serdes;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.Slow;
@@ -17,6 +18,8 @@ import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,31 +34,85 @@ class MirroredGroupsTest implements Source, Fetcher {
     private final AtomicInteger rounds = new AtomicInteger();
     private volatile Set<TopicPartition> readable = Set.of(INPUT);
     private volatile long committed = 7;
+    private volatile boolean isLive = true;
+
+    @TempDir
+    Path folder;
+
+    private LocalCluster cluster;
+    private RaftlogClient client;
+
+    @BeforeEach
+    void start() throws Exception {
+        cluster = LocalCluster.create(
+                folder, LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(TestPorts.nextCluster()));
+        cluster.start();
+        client = RaftlogClient.connect(cluster.bootstrapServers());
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        client.close();
+        cluster.close();
+    }
 
     @Test
-    void aGroupIsNeverAheadOfItsOutputAndFollowsAReset(@TempDir Path folder) throws Exception {
-        try (LocalCluster cluster = LocalCluster.create(
-                folder, LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(TestPorts.nextCluster()))) {
-            cluster.start();
-            try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers());
-                    var mirror = new Mirror(client, this, Mirror.Options.DEFAULT, warning -> {})) {
-                var following = new FutureTask<Void>(() -> {
-                    mirror.follow(refusals -> rounds.incrementAndGet());
-                    return null;
-                });
-                Thread thread = DaemonThreads.start("mirror", following);
+    void aGroupIsNeverAheadOfItsOutputAndFollowsAReset() throws Exception {
+        try (var mirror = new Mirror(client, this, Mirror.Options.DEFAULT, warning -> {})) {
+            var following = new FutureTask<Void>(() -> {
+                mirror.follow(refusals -> rounds.incrementAndGet());
+                return null;
+            });
+            Thread thread = DaemonThreads.start("mirror", following);
 
-                await().atMost(DEADLINE).until(() -> rounds.get() >= 2);
-                assertThat(offsets(client)).as("offsets before the records").isEmpty();
-                readable = Set.of(INPUT, OUTPUT);
-                await().atMost(DEADLINE).until(() -> offsets(client).equals(List.of(7L)));
-                committed = 3;
-                await().atMost(DEADLINE).until(() -> offsets(client).equals(List.of(3L)));
+            await().atMost(DEADLINE).until(() -> rounds.get() >= 2);
+            assertThat(offsets(client)).as("offsets before the records").isEmpty();
 
-                following.cancel(true);
-                thread.join();
-            }
+            readable = Set.of(INPUT, OUTPUT);
+            await().atMost(DEADLINE).until(() -> offsets(client).equals(List.of(7L)));
+
+            committed = 3;
+            await().atMost(DEADLINE).until(() -> offsets(client).equals(List.of(3L)));
+            following.cancel(true);
+            thread.join();
         }
+
+        committed = 1;
+        assertThat(catchUp()).isEmpty();
+        assertThat(offsets(client)).as("after a reset while no mirror ran").containsExactly(1L);
+    }
+
+    @Test
+    void aGroupThatHasMovedKeepsItsOffsetAndIsRefusedByARestore() throws Exception {
+        readable = Set.of(INPUT, OUTPUT);
+        assertThat(catchUp()).isEmpty();
+        try (var consumer = client.consumer(Serdes.string(), Serdes.string())
+                .group("billing")
+                .topics("input")
+                .build()) {
+            await().atMost(DEADLINE).pollInSameThread().until(() -> {
+                consumer.poll(Duration.ofMillis(50));
+                consumer.commitSync();
+                return offsets(client).equals(List.of(END));
+            });
+            assertThat(catchUp()).isEmpty();
+
+            isLive = false;
+            assertThat(catchUp()).contains("group \"billing\" has running members");
+            isLive = true;
+        }
+
+        assertThat(catchUp()).isEmpty();
+        assertThat(offsets(client)).containsExactly(END);
+    }
+
+    /** Runs a new mirror once, and returns what it was refused. */
+    private List<String> catchUp() throws Exception {
+        var refusals = new Refusals();
+        try (var mirror = new Mirror(client, this, Mirror.Options.DEFAULT, warning -> {})) {
+            mirror.catchUp(refusals);
+        }
+        return refusals.lines();
     }
 
     private static List<Long> offsets(RaftlogClient client) {
@@ -71,7 +128,7 @@ class MirroredGroupsTest implements Source, Fetcher {
 
     @Override
     public boolean isLive() {
-        return true;
+        return isLive;
     }
 
     @Override

@@ -172,7 +172,10 @@ final class RoutedCopies implements Copies {
             ClientWire.checkError(each);
             if (each.getOffset() >= 0) {
                 offsets.add(new CommittedOffset(
-                        ClientWire.decode(each.getPartition()), each.getOffset(), each.getMetadata()));
+                        ClientWire.decode(each.getPartition()),
+                        each.getOffset(),
+                        each.getMetadata(),
+                        each.getCopied()));
             }
         }
         return offsets;
