@@ -288,10 +288,11 @@ final class PartitionMirror {
     }
 
     /** Takes the result of a fetch, unless the position has changed since. */
-    void fetched(long offset, List<Span> spans) {
+    void fetched(long offset, List<Span> fetched) {
         if (offset != position) {
             return;
         }
+        List<Span> spans = BatchRewriter.merged(fetched);
         for (int i = 0; i < spans.size() && stopReason.isEmpty(); i++) {
             // Records that are compared or rewritten are decoded here, so they must be valid.
             Span span = validates || spans.get(i).baseOffset() < queuedEnd
