@@ -57,6 +57,7 @@ public enum HeapShare {
     REPLICAS(63, 13),
     /** The heap for the Java objects of log segments, and for their indexes. */
     SEGMENTS(8, 4.5),
+    /** The state of producers and of queues in the partitions. */
     PRODUCERS(13, 6),
     /** Consumer groups and their members. */
     GROUPS(22, 7),

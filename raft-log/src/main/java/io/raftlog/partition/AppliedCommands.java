@@ -1,6 +1,8 @@
 package io.raftlog.partition;
 
+import io.raftlog.partition.queue.PartitionQueues;
 import io.raftlog.raft.EntryPosition;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongToIntFunction;
@@ -104,8 +106,16 @@ final class AppliedCommands {
         return state.producers().size();
     }
 
+    /** Includes the queues, which share the heap of the producers. */
     synchronized Map<String, Long> producerBytes() {
-        return state.producers().heapBytes();
+        Map<String, Long> bytes = new HashMap<>(state.producers().heapBytes());
+        state.queues().forEachHeap((owner, held) -> bytes.merge(owner, held, Long::sum));
+        return bytes;
+    }
+
+    /** A copy of the queues. */
+    synchronized PartitionQueues queues() {
+        return new PartitionQueues(state.queues().toProto(), logStartOffset);
     }
 
     boolean hasProducersIdleSince(long offset) {

@@ -57,6 +57,11 @@ public interface LocalPartition {
     /** Advances the log start offset on all replicas; completes with the resulting log start offset. */
     CompletableFuture<AppendResult> advanceLogStart(long offset);
 
+    /** Serves the partition's queues; empty unless this replica leads. */
+    default Optional<QueueLeader> queues() {
+        return Optional.empty();
+    }
+
     default void reportDamage(String reason) {}
 
     default Set<Integer> inSyncFollowers() {

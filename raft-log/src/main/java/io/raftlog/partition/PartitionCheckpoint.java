@@ -1,6 +1,7 @@
 package io.raftlog.partition;
 
 import io.raftlog.log.CheckpointedExtent;
+import io.raftlog.partition.v1.StoredQueues;
 import io.raftlog.raft.EntryPosition;
 import java.util.List;
 
@@ -17,7 +18,12 @@ import java.util.List;
  * @param producers the checkpoint's own copy, which must not be changed
  */
 public record PartitionCheckpoint(
-        EntryPosition applied, long nextOffset, long logStartOffset, List<EpochStart> epochs, ProducerTable producers) {
+        EntryPosition applied,
+        long nextOffset,
+        long logStartOffset,
+        List<EpochStart> epochs,
+        ProducerTable producers,
+        StoredQueues queues) {
 
     /** The range of offsets that the segment files must hold. */
     CheckpointedExtent extent() {

@@ -21,6 +21,9 @@ public final class PartitionCheckpointCodec {
             stored.addEpochsBuilder().setEpoch(epoch.epoch()).setStartOffset(epoch.startOffset());
         }
         stored.setProducers(checkpoint.producers().toProto());
+        if (checkpoint.queues().getSerializedSize() > 0) {
+            stored.setQueues(checkpoint.queues());
+        }
         return ByteBuffer.wrap(stored.build().toByteArray());
     }
 
@@ -40,7 +43,8 @@ public final class PartitionCheckpointCodec {
                     stored.getEpochsList().stream()
                             .map(epoch -> new EpochStart(epoch.getEpoch(), epoch.getStartOffset()))
                             .toList(),
-                    ProducerTable.of(stored.getProducers()));
+                    ProducerTable.of(stored.getProducers()),
+                    stored.getQueues());
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalArgumentException("not a checkpoint: " + e.getMessage(), e);
         }

@@ -1,5 +1,6 @@
 package io.raftlog.partition;
 
+import io.raftlog.partition.v1.QueueChanges;
 import java.util.List;
 
 /**
@@ -23,6 +24,8 @@ sealed interface PartitionLogCommand {
         R barrier(Barrier command);
 
         R forgetProducers(ForgetProducers command);
+
+        R changeQueues(ChangeQueues command);
     }
 
     /**
@@ -78,6 +81,14 @@ sealed interface PartitionLogCommand {
         @Override
         public <R> R match(Cases<R> cases) {
             return cases.forgetProducers(this);
+        }
+    }
+
+    /** Changes the state of queues; see {@link QueueLeader}. */
+    record ChangeQueues(long term, QueueChanges changes) implements PartitionLogCommand {
+        @Override
+        public <R> R match(Cases<R> cases) {
+            return cases.changeQueues(this);
         }
     }
 }

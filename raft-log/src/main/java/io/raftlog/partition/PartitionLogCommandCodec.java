@@ -2,11 +2,14 @@ package io.raftlog.partition;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftlog.format.Format;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
+import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
+import io.raftlog.partition.v1.QueueChanges;
 import io.raftlog.record.TransactionMarker;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -22,6 +25,7 @@ import java.util.List;
  *                               | advance: offset 8
  *                               | barrier: nothing
  *                               | forget:  offset 8
+ *                               | queues:  QueueChanges in Protocol Buffers
  *   batch:  size 4 | count 4 | crc 4 | max timestamp 8 | producer id 8 | producer epoch 2 | base sequence 4
  *   part:   index of the batch in the list above 4 | number 8 | kind 1 | first offset 8 | last stable offset 8
  *           kind: 0 records, 1 commit, 2 abort; the two offsets are 0 for records
@@ -37,6 +41,7 @@ final class PartitionLogCommandCodec {
     private static final byte ADVANCE_LOG_START = 2;
     private static final byte BARRIER = 3;
     private static final byte FORGET_PRODUCERS = 4;
+    private static final byte CHANGE_QUEUES = 5;
     private static final byte RECORDS = 0;
     private static final byte COMMIT = 1;
     private static final byte ABORT = 2;
@@ -97,6 +102,14 @@ final class PartitionLogCommandCodec {
             public ByteBuffer forgetProducers(ForgetProducers forget) {
                 return begin(version, FORGET_PRODUCERS, forget.term(), Long.BYTES)
                         .putLong(forget.belowOffset())
+                        .flip();
+            }
+
+            @Override
+            public ByteBuffer changeQueues(ChangeQueues change) {
+                byte[] changes = change.changes().toByteArray();
+                return begin(version, CHANGE_QUEUES, change.term(), changes.length)
+                        .put(changes)
                         .flip();
             }
         });
@@ -163,6 +176,7 @@ final class PartitionLogCommandCodec {
                 case ADVANCE_LOG_START -> new AdvanceLogStart(term, in.getLong());
                 case BARRIER -> new Barrier(term);
                 case FORGET_PRODUCERS -> new ForgetProducers(term, in.getLong());
+                case CHANGE_QUEUES -> new ChangeQueues(term, queueChanges(in));
                 default -> throw new IllegalArgumentException("partition command of unknown kind " + kind);
             };
             if (in.hasRemaining()) {
@@ -172,6 +186,16 @@ final class PartitionLogCommandCodec {
             return command;
         } catch (BufferUnderflowException e) {
             throw new IllegalArgumentException("partition command of " + bytes.remaining() + " bytes is cut short", e);
+        }
+    }
+
+    private static QueueChanges queueChanges(ByteBuffer in) {
+        try {
+            QueueChanges changes = QueueChanges.parseFrom(in.slice());
+            in.position(in.limit());
+            return changes;
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("partition command with malformed changes of queues", e);
         }
     }
 

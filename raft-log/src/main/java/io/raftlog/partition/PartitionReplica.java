@@ -473,6 +473,11 @@ public final class PartitionReplica implements LocalPartition {
         return (int) machine.leaderTerm();
     }
 
+    @Override
+    public Optional<QueueLeader> queues() {
+        return machine.queues();
+    }
+
     /** See {@link RaftGroupHandle#inSyncFollowers}. */
     @Override
     public Set<Integer> inSyncFollowers() {
@@ -582,7 +587,7 @@ public final class PartitionReplica implements LocalPartition {
         return machine.applied().producer(producerId) != null;
     }
 
-    /** The heap bytes of this replica's producer state, by {@link BatchMeta#ownerName}. */
+    /** The heap bytes of this replica's producers and queues, by {@link BatchMeta#ownerName}. */
     public Map<String, Long> producerBytes() {
         return machine.applied().producerBytes();
     }

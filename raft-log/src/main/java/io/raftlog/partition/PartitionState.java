@@ -3,7 +3,10 @@ package io.raftlog.partition;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
+import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
+import io.raftlog.partition.queue.PartitionQueues;
+import io.raftlog.partition.v1.StoredQueues;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.TransactionMarker;
 import java.util.ArrayList;
@@ -17,7 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's state apart from its records: log start and end, leader epochs, producer sequences and transactions.
+ * A partition's state apart from its records: log start and end, leader epochs, producer sequences, transactions and queues.
  * Pure: no files, clock or randomness, so all replicas that apply the same commands have equal state.
  *
  * <p>A leader has two instances. The applied state changes when commands are applied, as on every replica. The
@@ -28,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionState {
     private final ProducerStore producers;
+    private final PartitionQueues queues;
     /** Leader epochs with records in the log, oldest first. */
     private final List<EpochStart> epochs;
     /** First offsets of the open transactions. */
@@ -37,16 +41,18 @@ final class PartitionState {
     private long logStartOffset;
 
     PartitionState() {
-        this(new ProducerTable(), List.of(), List.of(), 0, 0);
+        this(new ProducerTable(), StoredQueues.getDefaultInstance(), List.of(), List.of(), 0, 0);
     }
 
     private PartitionState(
             ProducerStore producers,
+            StoredQueues queues,
             List<EpochStart> epochs,
             Collection<Long> openTransactions,
             long nextOffset,
             long logStartOffset) {
         this.producers = producers;
+        this.queues = new PartitionQueues(queues, logStartOffset);
         this.epochs = new ArrayList<>(epochs);
         this.openTransactions = new TreeSet<>(openTransactions);
         this.nextOffset = nextOffset;
@@ -61,6 +67,7 @@ final class PartitionState {
                 .toList();
         return new PartitionState(
                 checkpoint.producers().copy(),
+                checkpoint.queues(),
                 checkpoint.epochs(),
                 open,
                 checkpoint.nextOffset(),
@@ -69,7 +76,7 @@ final class PartitionState {
 
     /** @param applied the last entry applied to this state */
     PartitionCheckpoint checkpoint(EntryPosition applied) {
-        return new PartitionCheckpoint(applied, nextOffset, logStartOffset, epochs, producers());
+        return new PartitionCheckpoint(applied, nextOffset, logStartOffset, epochs, producers(), queues.toProto());
     }
 
     /** All producers. Only the applied state can list them. */
@@ -86,7 +93,11 @@ final class PartitionState {
 
     /** @param store has the same producers as this state */
     PartitionState copyWith(ProducerStore store) {
-        return new PartitionState(store, epochs, openTransactions, nextOffset, logStartOffset);
+        return new PartitionState(store, queues.toProto(), epochs, openTransactions, nextOffset, logStartOffset);
+    }
+
+    PartitionQueues queues() {
+        return queues;
     }
 
     /** Offset of the next record. */
@@ -209,6 +220,7 @@ final class PartitionState {
             @Override
             public PartitionState advanceLogStart(AdvanceLogStart advance) {
                 logStartOffset = Math.max(logStartOffset, Math.min(advance.offset(), nextOffset));
+                queues.advanceLogStart(logStartOffset);
                 forgetEpochsBelowStart();
                 return PartitionState.this;
             }
@@ -221,6 +233,12 @@ final class PartitionState {
             @Override
             public PartitionState forgetProducers(ForgetProducers forget) {
                 producers().removeIf(producer -> producer.isIdleSince(forget.belowOffset()));
+                return PartitionState.this;
+            }
+
+            @Override
+            public PartitionState changeQueues(ChangeQueues change) {
+                change.changes().getChangesList().forEach(queues::evolve);
                 return PartitionState.this;
             }
         });
@@ -278,6 +296,7 @@ final class PartitionState {
                 && nextOffset == that.nextOffset
                 && logStartOffset == that.logStartOffset
                 && epochs.equals(that.epochs)
+                && queues.toProto().equals(that.queues.toProto())
                 && producers.equals(that.producers);
     }
 

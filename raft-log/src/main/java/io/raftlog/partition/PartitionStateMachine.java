@@ -24,7 +24,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,6 +75,11 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     private volatile @Nullable RaftGroupHandle group;
 
+    private final LongFunction<QueueLeader> newQueueLeader;
+
+    /** Null unless this replica leads. */
+    private final AtomicReference<@Nullable QueueLeader> queues = new AtomicReference<>();
+
     /** @param seed downloads this replica's files from other nodes; null to disable seeding */
     PartitionStateMachine(
             PartitionId id,
@@ -87,6 +94,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         this.highWatermark = new HighWatermark(executor, files.applied().nextOffset());
         this.lastStableOffset = new HighWatermark(executor, files.applied().lastStableOffset());
         this.terms = new LeaderTerms(id, () -> this.files, this::wakeReaders, limits, executor, this::group);
+        this.newQueueLeader = term -> new QueueLeader(term, this, limits.producers(), executor);
     }
 
     PartitionLog log() {
@@ -158,6 +166,14 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     @Nullable
     PartitionLeader leader() {
         return terms.leader();
+    }
+
+    Optional<QueueLeader> queues() {
+        return Optional.ofNullable(queues.get());
+    }
+
+    private void replaceQueueLeader(@Nullable QueueLeader next) {
+        Optional.ofNullable(queues.getAndSet(next)).ifPresent(QueueLeader::end);
     }
 
     /** The term in which this replica leads; 0 if it does not lead. */
@@ -448,16 +464,19 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public void leaderReady(long term) {
+        replaceQueueLeader(newQueueLeader.apply(term));
         terms.begin(term);
     }
 
     @Override
     public void leaderLost() {
+        replaceQueueLeader(null);
         terms.end();
     }
 
     @Override
     public void closed() {
+        replaceQueueLeader(null);
         terms.end();
         try {
             if (seed != null) {

@@ -11,6 +11,7 @@ import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
+import io.raftlog.partition.v1.StoredQueues;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.TransactionMarker;
 import java.nio.ByteBuffer;
@@ -127,6 +128,11 @@ class GoldenPartitionTest {
         var producers = new ProducerTable();
         producers.put(4_711, producer);
         return new PartitionCheckpoint(
-                new EntryPosition(3, 70), 115, 2, List.of(new EpochStart(1, 0), new EpochStart(3, 100)), producers);
+                new EntryPosition(3, 70),
+                115,
+                2,
+                List.of(new EpochStart(1, 0), new EpochStart(3, 100)),
+                producers,
+                StoredQueues.getDefaultInstance());
     }
 }

@@ -8,6 +8,7 @@ import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.SimulatedDisk;
+import io.raftlog.partition.v1.StoredQueues;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
@@ -29,7 +30,12 @@ class OpenFilesTest {
                     List.of(truncated.stampedPrefix(0, 1), truncated.buffer().position(RecordBatch.PREFIX_BYTES)));
         }
         var checkpoint = new PartitionCheckpoint(
-                new EntryPosition(2, 5), 1, 0, List.of(new EpochStart(2, 0)), new ProducerTable());
+                new EntryPosition(2, 5),
+                1,
+                0,
+                List.of(new EpochStart(2, 0)),
+                new ProducerTable(),
+                StoredQueues.getDefaultInstance());
         new CheckpointFile(disk, DIRECTORY).write(checkpoint, Format.NEWEST_LEVEL);
 
         assertThatThrownBy(() -> OpenFiles.open(DIRECTORY, SETTINGS, disk))

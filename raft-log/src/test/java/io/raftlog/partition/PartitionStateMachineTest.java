@@ -9,6 +9,12 @@ import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
+import io.raftlog.partition.queue.Acknowledgement;
+import io.raftlog.partition.queue.Acquisition;
+import io.raftlog.partition.queue.Demand;
+import io.raftlog.partition.queue.QueuePolicy;
+import io.raftlog.partition.queue.QueueRefusedException;
+import io.raftlog.partition.v1.QueueChange;
 import io.raftlog.raft.DamagedEntryException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.RecordBatch;
@@ -30,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Drives the state machine as Ratis does on a leader. */
 class PartitionStateMachineTest {
     private static final long TERM = 3;
+    private static final QueuePolicy QUEUE_POLICY = new QueuePolicy(1_000, 5, 100, 0);
 
     @TempDir
     Path directory;
@@ -158,6 +165,90 @@ class PartitionStateMachineTest {
                         machine.read(new EntryPosition(TERM, 0), PartitionLogCommandCodec.encode(entry.command(), 1)))
                 .isInstanceOf(DamagedEntryException.class)
                 .hasMessageContainingAll("the batch at offset 0", "does not match its Raft entry");
+    }
+
+    @Test
+    void aWorkerLearnsOfADeliveryAndOfAnAcknowledgementOnlyAfterTheCommit() {
+        QueueLeader queues = queueWith(Batches.of("a"));
+
+        QueueLeader.Acquired acquired = acquire(queues);
+        assertThat(acquired.committed()).as("a delivery before its commit").isNotDone();
+        commitNext();
+        assertThat(acquired.committed()).isCompleted();
+
+        var accepted = queues.acknowledge(
+                "jobs",
+                "worker",
+                List.of(new Acknowledgement(0, 1, Acknowledgement.Type.ACCEPT, 1, 0)),
+                QUEUE_POLICY,
+                0);
+        queues.flush();
+        assertThat(accepted).as("a confirmation before its commit").isNotDone();
+        group.failNext(new IOException("no majority"));
+        assertThat(accepted).isCompletedExceptionally();
+        commitNext();
+        assertThat(acquire(queues).acquisition().deliveries())
+                .as("after the lost acknowledgement")
+                .containsExactly(new Acquisition.Delivery(0, 1, 2, 0));
+    }
+
+    @Test
+    void aQueueDeliversNeitherAbortedRecordsNorMarkers() {
+        QueueLeader queues = queueWith(Batches.transactional(7, 0, "aborted"));
+        Objects.requireNonNull(machine.leader()).end(new TransactionEnd(7, (short) 0, 1, false, 2_000, ""));
+        commitNext();
+        append("b");
+        commitNext();
+
+        assertThat(acquire(queues).acquisition().deliveries())
+                .as("the deliveries")
+                .containsExactly(new Acquisition.Delivery(2, 3, 1, 0));
+    }
+
+    @Test
+    void aLateDeletionLeavesANewerQueueAlone() {
+        QueueLeader queues = queueWith(Batches.of("a"));
+
+        assertThatThrownBy(() -> queues.delete("jobs", 4)).isInstanceOf(QueueRefusedException.class);
+        assertThat(acquire(queues).acquisition().records()).isOne();
+    }
+
+    private QueueLeader queueWith(ByteBuffer batch) {
+        PartitionLeader leader = Objects.requireNonNull(machine.leader());
+        if (RecordBatch.of(batch).isTransactional()) {
+            leader.append(batch, 1, "");
+        } else {
+            leader.append(List.of(batch), "");
+        }
+        commitNext();
+        QueueLeader queues = machine.queues().orElseThrow();
+        queues.reset("jobs", 5, QueueChange.Reset.getDefaultInstance());
+        commitNext();
+        return queues;
+    }
+
+    private static QueueLeader.Acquired acquire(QueueLeader queues) {
+        var unbounded = new QueueBatches.Response() {
+            @Override
+            public boolean isKnown(RecordBatch batch) {
+                return false;
+            }
+
+            @Override
+            public boolean tryAdd(int bytes) {
+                return true;
+            }
+        };
+        return queues.acquire(
+                "jobs", new Demand("worker", 10, false, true), QUEUE_POLICY, Isolation.READ_COMMITTED, unbounded, 0);
+    }
+
+    private void commitNext() {
+        if (group.held.element().command() instanceof AppendBatches) {
+            enter(group.held.element());
+        }
+        commit(group.held.element());
+        group.commitNext();
     }
 
     private static void flipLastBit(Path file) throws IOException {

@@ -55,7 +55,8 @@ public final class PartitionBugs {
                 checkpoint.nextOffset(),
                 checkpoint.logStartOffset(),
                 checkpoint.epochs(),
-                new ProducerTable());
+                new ProducerTable(),
+                checkpoint.queues());
     }
 
     /** Drops the producers' sequence numbers when a replica is installed from a seed. */
@@ -86,7 +87,8 @@ public final class PartitionBugs {
                 checkpoint.nextOffset(),
                 checkpoint.logStartOffset(),
                 checkpoint.epochs(),
-                checkpoint.producers());
+                checkpoint.producers(),
+                checkpoint.queues());
     }
 
     /** Lets {@code read_committed} consumers see the first record of an open transaction. */

@@ -193,6 +193,8 @@ public enum ErrorCode {
     INSTANCE_ID_IN_USE(6007, false, DID_NOT_HAPPEN, "Another live member of the group has this instance id."),
     GROUP_NOT_EMPTY(6008, false, DID_NOT_HAPPEN, "The group has running members: stop them first."),
     NOTHING_TO_UNDO(6009, false, DID_NOT_HAPPEN, "No reset of the group's offsets can be undone."),
+    RECORD_NOT_ACQUIRED(
+            6010, false, DID_NOT_HAPPEN, "The worker does not hold this record of the queue, or no longer."),
 
     UNAUTHENTICATED(7001, false, DID_NOT_HAPPEN, "The cluster requires a login, and the caller has not logged in."),
     AUTHENTICATION_FAILED(7002, false, DID_NOT_HAPPEN, "The password, token or certificate was not accepted."),

@@ -111,6 +111,7 @@ final class KafkaErrors {
             case STALE_MEMBER_EPOCH -> Errors.STALE_MEMBER_EPOCH;
             case INSTANCE_ID_IN_USE -> Errors.UNRELEASED_INSTANCE_ID;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
+            case RECORD_NOT_ACQUIRED -> Errors.INVALID_RECORD_STATE;
             case LEVEL_TOO_LOW -> Errors.UNSUPPORTED_VERSION;
             // A request that names a topic, a group or a transactional id replaces this with the resource's own error.
             case NOT_AUTHORIZED -> Errors.CLUSTER_AUTHORIZATION_FAILED;

@@ -1,0 +1,170 @@
+package io.raftlog.partition;
+
+import io.raftlog.log.CommittedBatches;
+import io.raftlog.log.LogClosedException;
+import io.raftlog.log.OffsetDeletedException;
+import io.raftlog.log.PartitionLog;
+import io.raftlog.log.StoredBatches;
+import io.raftlog.log.compaction.AbortedRecords;
+import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.partition.queue.QueueReader;
+import io.raftlog.partition.queue.QueueReader.Batch;
+import io.raftlog.partition.queue.QueueReader.Run;
+import io.raftlog.record.CorruptBatchException;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
+import io.raftlog.record.RecordScanner;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the batches of one acquisition, and collects those that the worker gets. Each is checked against its CRC first: a
+ * damaged header could make the queue pass a record, and Kafka's consumer rejects the records of a damaged batch.
+ *
+ * <p>Not thread-safe. Reads throw {@link UncheckedIOException}.
+ */
+public final class QueueBatches implements QueueReader {
+    /** Decides which batches the response takes. */
+    public interface Response {
+        /** The worker has the batch already, so the response leaves it out. */
+        boolean isKnown(RecordBatch batch);
+
+        boolean tryAdd(int bytes);
+    }
+
+    private static final int MIN_READ_BYTES = 4 << 10;
+    private static final int MAX_READ_BYTES = 256 << 10;
+
+    /** A long run of aborted batches takes several acquisitions, so that acknowledgements get their turn. */
+    private static final int MAX_TOTAL_BYTES = 4 << 20;
+
+    private final PartitionLog log;
+    private final Isolation isolation;
+    private final long endOffset;
+    private final Response response;
+    private final List<RecordBatch> kept = new ArrayList<>();
+    private Iterator<RecordBatch> following = Collections.emptyIterator();
+    private AbortedRecords aborted = new AbortedRecords(List.of());
+    private @Nullable RecordBatch current;
+    private Optional<Batch> described = Optional.empty();
+    private boolean isKept;
+    private int totalBytes;
+
+    QueueBatches(PartitionLog log, Isolation isolation, long endOffset, Response response) {
+        this.log = log;
+        this.isolation = isolation;
+        this.endOffset = endOffset;
+        this.response = response;
+    }
+
+    @Override
+    public long endOffset() {
+        return endOffset;
+    }
+
+    @Override
+    public Optional<Batch> read(long offset) {
+        if (current != null && offset < current.nextOffset()) {
+            return described;
+        }
+        try {
+            RecordBatch batch = next(offset);
+            if (batch == null && totalBytes < MAX_TOTAL_BYTES) {
+                load(offset);
+                batch = next(offset);
+            }
+            if (batch == null) {
+                return Optional.empty();
+            }
+            if (batch.baseOffset() > offset || !batch.crcMatches()) {
+                throw new CorruptBatchException("the batch with offset " + offset + " is missing or has a wrong CRC");
+            }
+            current = batch;
+            isKept = false;
+            described = Optional.of(new Batch(batch.nextOffset(), batch.maxTimestamp(), recordsOf(batch)));
+            return described;
+        } catch (OffsetDeletedException | LogClosedException gone) {
+            return Optional.empty();
+        } catch (CorruptBatchException e) {
+            return unreadable(new CorruptLogException(log.directory(), offset, e));
+        } catch (IOException e) {
+            return unreadable(e);
+        }
+    }
+
+    /** The records before the damage are delivered. The next acquisition begins at it, and reports it. */
+    private Optional<Batch> unreadable(IOException failure) {
+        if (current == null) {
+            throw new UncheckedIOException(failure);
+        }
+        return Optional.empty();
+    }
+
+    private @Nullable RecordBatch next(long offset) {
+        while (following.hasNext()) {
+            RecordBatch batch = following.next();
+            if (batch.nextOffset() > offset) {
+                return batch;
+            }
+        }
+        return null;
+    }
+
+    private void load(long offset) throws IOException {
+        int maxBytes = Math.min(MAX_READ_BYTES, Math.max(MIN_READ_BYTES, totalBytes));
+        CommittedBatches found = isolation == Isolation.READ_COMMITTED
+                ? log.findCommitted(offset, endOffset, maxBytes)
+                : new CommittedBatches(log.find(offset, endOffset, maxBytes), List.of());
+        try (StoredBatches batches = found.batches()) {
+            following = RecordBatches.in(batches.read()).iterator();
+            totalBytes += batches.sizeInBytes();
+        }
+        aborted = new AbortedRecords(found.aborted());
+    }
+
+    /** Kafka's consumer filters no aborted record, and loops over every acquired offset. So only real records count. */
+    private List<Run> recordsOf(RecordBatch batch) {
+        if (batch.isControl() || batch.count() == 0 || aborted.contains(batch)) {
+            return List.of();
+        }
+        if (batch.count() == batch.offsets()) {
+            return List.of(new Run(batch.baseOffset(), batch.nextOffset()));
+        }
+        List<Run> runs = new ArrayList<>();
+        try (RecordScanner record = RecordScanner.withoutKeys(batch)) {
+            while (record.next()) {
+                runs.add(new Run(record.offset(), record.offset() + 1));
+            }
+        }
+        return runs;
+    }
+
+    @Override
+    public boolean keep() {
+        RecordBatch batch = Objects.requireNonNull(current);
+        if (!isKept && !response.isKnown(batch)) {
+            isKept = response.tryAdd(batch.sizeInBytes());
+            return isKept && kept.add(batch);
+        }
+        return true;
+    }
+
+    /** The batches that were kept, in one buffer. */
+    ByteBuffer bytes() {
+        if (kept.size() == 1 && 2L * kept.get(0).sizeInBytes() > totalBytes) {
+            return kept.get(0).buffer();
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(
+                kept.stream().mapToInt(RecordBatch::sizeInBytes).sum());
+        kept.forEach(batch -> bytes.put(batch.buffer()));
+        return bytes.flip();
+    }
+}

@@ -1,0 +1,411 @@
+package io.raftlog.partition;
+
+import com.google.protobuf.CodedOutputStream;
+import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
+import io.raftlog.partition.queue.Acknowledgement;
+import io.raftlog.partition.queue.Acquisition;
+import io.raftlog.partition.queue.Demand;
+import io.raftlog.partition.queue.LedQueue;
+import io.raftlog.partition.queue.PartitionQueues;
+import io.raftlog.partition.queue.QueuePolicy;
+import io.raftlog.partition.queue.QueueRefusedException;
+import io.raftlog.partition.v1.QueueChange;
+import io.raftlog.partition.v1.QueueChanges;
+import io.raftlog.partition.v1.QueueRange;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.v1.DeadRange;
+import io.raftlog.protocol.v1.QueueStatus;
+import io.raftlog.raft.RaftGroupHandle;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the queues of a partition on its leader, during one term. Like {@link PartitionLeader} it decides on a speculative
+ * state, has one entry in flight, and proposes what arrives meanwhile as the next entry. Each future completes when all changes
+ * so far are committed, so nobody learns of a decision that a failover can undo.
+ *
+ * <p>After a failed proposal it refuses requests until an empty entry is applied, and then continues from the applied state.
+ *
+ * <p>Thread-safe. Methods may wait for a read from disk, except {@link #end}. They throw {@link QueueRefusedException}, and their
+ * futures fail with it. Times are in milliseconds since 1970.
+ */
+public final class QueueLeader {
+    public static final int MAX_QUEUES = 100;
+
+    /** With the longest name, a change of this many ranges still fits into a command. */
+    private static final int MAX_CHANGE_RANGES = 1_000;
+
+    private static final long BARRIER_RETRY_MS = 50;
+
+    /**
+     * The result of {@link #acquire}.
+     *
+     * @param batches whole batches with the acquired records, and possibly with others
+     * @param committed must complete before the worker gets the records
+     * @param changes each supplies a future for an event after which another acquisition may find records; cancel it to stop
+     *     waiting
+     */
+    public record Acquired(
+            Acquisition acquisition,
+            ByteBuffer batches,
+            CompletableFuture<Void> committed,
+            List<Supplier<CompletableFuture<Void>>> changes) {}
+
+    private record Pending(QueueChange.Builder change, CompletableFuture<Void> committed) {}
+
+    private final long term;
+    private final PartitionStateMachine machine;
+    private final ProducerThrottle heap;
+    private final Executor executor;
+
+    /** Counts the events that make records available, apart from appends and the passing of time. */
+    private final HighWatermark revision;
+
+    private volatile boolean ended;
+
+    // These fields are guarded by this.
+    private final Map<String, LedQueue> led = new HashMap<>();
+    private final Deque<Pending> waiting = new ArrayDeque<>();
+    private CompletableFuture<Void> latest = CompletableFuture.completedFuture(null);
+    private boolean inFlight;
+    private boolean recovering;
+
+    /** Null until a request needs it, because most partitions have no queue. */
+    private @Nullable PartitionQueues speculative;
+
+    /** Call it once every entry of earlier terms is applied. */
+    QueueLeader(long term, PartitionStateMachine machine, ProducerThrottle heap, Executor executor) {
+        this.term = term;
+        this.machine = machine;
+        this.heap = heap;
+        this.executor = executor;
+        this.revision = new HighWatermark(executor, 0);
+    }
+
+    private PartitionQueues queues() {
+        if (ended || recovering) {
+            throw notLeader();
+        }
+        if (speculative == null) {
+            speculative = machine.applied().queues();
+        }
+        speculative.advanceLogStart(machine.logStartOffset());
+        return speculative;
+    }
+
+    private QueueRefusedException notLeader() {
+        return new QueueRefusedException(ErrorCode.NOT_LEADER, "leadership of term " + term + " has ended", "");
+    }
+
+    private LedQueue queue(String name, long nowMs) {
+        PartitionQueues queues = queues();
+        if (!queues.contains(name)) {
+            throw new QueueRefusedException(
+                    ErrorCode.UNKNOWN_GROUP,
+                    "the partition has no queue \"" + Names.printable(name) + "\"",
+                    "join the queue first; see the queues: raftlog group list");
+        }
+        return led.computeIfAbsent(name, first -> new LedQueue(queues, name, range -> enqueue(name, range), nowMs));
+    }
+
+    /** Runs an action under the lock, and then proposes its changes. */
+    private <T> CompletableFuture<T> commit(Supplier<T> action) {
+        try {
+            synchronized (this) {
+                T result = action.get();
+                return latest.thenApply(committed -> result);
+            }
+        } finally {
+            flush();
+        }
+    }
+
+    /** Acquires records for a worker. */
+    public Acquired acquire(
+            String name,
+            Demand demand,
+            QueuePolicy policy,
+            Isolation isolation,
+            QueueBatches.Response response,
+            long nowMs) {
+        HighWatermark readable =
+                isolation == Isolation.READ_COMMITTED ? machine.lastStableOffset() : machine.highWatermark();
+        var batches = new QueueBatches(machine.log(), isolation, readable.offset(), response);
+        Acquisition acquisition;
+        CompletableFuture<Void> committed;
+        long seen;
+        try {
+            synchronized (this) {
+                LedQueue queue = queue(name, nowMs);
+                acquisition = queue.acquire(demand, withinHeap(queue, policy), batches, nowMs);
+                committed = latest.copy();
+                seen = revision.offset();
+            }
+        } finally {
+            flush();
+        }
+        return new Acquired(
+                acquisition,
+                batches.bytes(),
+                committed,
+                List.of(() -> readable.above(batches.endOffset()), () -> revision.above(seen)));
+    }
+
+    /** At its owner's limit of the heap, a queue hands out one new record at a time, and its list of dead records gives way. */
+    private QueuePolicy withinHeap(LedQueue queue, QueuePolicy policy) {
+        if (heap.tryAcquire(queue.owner(), /* isNew= */ false).isEmpty()) {
+            return policy;
+        }
+        queue.unlistDead();
+        return new QueuePolicy(policy.lockMs(), policy.deliveryLimit(), 1, policy.delayMs());
+    }
+
+    /**
+     * See {@link LedQueue#acknowledge}. The caller must call {@link #flush}, so that its other requests can share the entry.
+     */
+    public synchronized CompletableFuture<Void> acknowledge(
+            String name, String worker, List<Acknowledgement> all, QueuePolicy policy, long nowMs) {
+        wakeIf(queue(name, nowMs).acknowledge(worker, all, policy, nowMs));
+        return latest.copy();
+    }
+
+    /** See {@link LedQueue#release}. */
+    public CompletableFuture<?> release(String name, String worker, QueuePolicy policy, long nowMs) {
+        return commit(() -> wakeIf(queue(name, nowMs).release(worker, policy, nowMs)));
+    }
+
+    /** See {@link LedQueue#retryDead}. */
+    public CompletableFuture<Long> retryDead(String name, long first, long end, long nowMs) {
+        return read(name, nowMs, queue -> {
+            long retried = queue.retryDead(first, end);
+            wakeIf(retried > 0);
+            return retried;
+        });
+    }
+
+    /** See {@link LedQueue#dead}. */
+    public CompletableFuture<List<DeadRange>> dead(String name, long nowMs) {
+        return read(name, nowMs, LedQueue::dead);
+    }
+
+    /** See {@link LedQueue#status}. */
+    public CompletableFuture<QueueStatus> status(String name, QueuePolicy policy, long dueOffset, long nowMs) {
+        return read(
+                name,
+                nowMs,
+                queue -> queue.status(
+                        policy, dueOffset, machine.lastStableOffset().offset(), nowMs));
+    }
+
+    /** A linearizable read. */
+    private <T> CompletableFuture<T> read(String name, long nowMs, Function<LedQueue, T> query) {
+        return confirmLeadership().thenCompose(confirmed -> commit(() -> query.apply(queue(name, nowMs))));
+    }
+
+    private CompletableFuture<Void> confirmLeadership() {
+        return machine.group()
+                .readBarrier()
+                .handleAsync(
+                        (confirmed, failure) -> {
+                            if (failure != null) {
+                                throw notLeader();
+                            }
+                            return null;
+                        },
+                        executor);
+    }
+
+    /**
+     * Creates a queue unless it exists.
+     *
+     * @param fences whether older calls must be ignored from now on, even if the queue exists
+     */
+    public CompletableFuture<?> create(String name, long version, QueueChange.Reset start, boolean fences) {
+        return confirmLeadership()
+                .thenCompose(confirmed -> commit(() -> queues().contains(name)
+                        ? fences && change(name, version, QueueChange.newBuilder())
+                        : replace(name, version, start)));
+    }
+
+    /** Creates a queue or replaces it, and drops its locks. A call that is repeated has no further effect. */
+    public CompletableFuture<?> reset(String name, long version, QueueChange.Reset start) {
+        return commit(() -> replace(name, version, start));
+    }
+
+    /** Deletes a queue if it exists. */
+    public CompletableFuture<?> delete(String name, long version) {
+        return commit(() -> (queues().contains(name) || queues().version(name) < version)
+                && change(name, version, QueueChange.newBuilder().setDelete(true)));
+    }
+
+    private boolean replace(String name, long version, QueueChange.Reset start) {
+        if (!queues().contains(name)) {
+            if (queues().size() >= MAX_QUEUES) {
+                throw new QueueRefusedException(
+                        ErrorCode.LIMIT_EXCEEDED,
+                        "a partition has at most " + MAX_QUEUES + " queues",
+                        "delete unused ones: raftlog group list, raftlog group delete GROUP");
+            }
+            if (heap.tryAcquire(start.getOwner(), /* isNew= */ false).isPresent()) {
+                throw new QueueRefusedException(
+                        ErrorCode.BUSY,
+                        "the queues and producers of this user or topic have used up their heap",
+                        "see who holds most: raftlog cluster health");
+            }
+        }
+        long offset = Math.min(start.getOffset(), machine.highWatermark().offset());
+        return change(
+                name,
+                version,
+                QueueChange.newBuilder()
+                        .setReset(start.toBuilder().setOffset(offset).setOwner(BatchMeta.ownerName(start.getOwner()))));
+    }
+
+    /** Applies a call of the coordinator. Returns false if it was applied before. */
+    private boolean change(String name, long version, QueueChange.Builder change) {
+        long current = queues().version(name);
+        if (version == current) {
+            return false;
+        }
+        if (version < current) {
+            throw new QueueRefusedException(
+                    ErrorCode.PLAN_OUTDATED, "a later change of the partition's queues came first", "try again");
+        }
+        queues().evolve(change.setQueue(name).setVersion(version).build());
+        if (change.hasReset() || change.getDelete()) {
+            led.remove(name);
+        }
+        enqueue(change);
+        return wakeIf(true);
+    }
+
+    private boolean wakeIf(boolean changed) {
+        if (changed) {
+            revision.advance(revision.offset() + 1);
+        }
+        return changed;
+    }
+
+    private void enqueue(String name, QueueRange range) {
+        QueueChange.Builder last = waiting.isEmpty() ? null : waiting.getLast().change();
+        if (last == null
+                || last.getVersion() != 0
+                || last.getRangesCount() >= MAX_CHANGE_RANGES
+                || !last.getQueue().equals(name)) {
+            enqueue(QueueChange.newBuilder().setQueue(name).addRanges(range));
+            return;
+        }
+        // Small batches would otherwise take a range each.
+        int index = last.getRangesCount() - 1;
+        QueueRange joined =
+                range.toBuilder().setFirst(last.getRanges(index).getFirst()).build();
+        if (joined.toBuilder().setEnd(range.getFirst()).build().equals(last.getRanges(index))) {
+            last.setRanges(index, joined);
+        } else {
+            last.addRanges(range);
+        }
+    }
+
+    private void enqueue(QueueChange.Builder change) {
+        latest = new CompletableFuture<>();
+        waiting.add(new Pending(change, latest));
+    }
+
+    /** Proposes the changes that wait, unless an entry is in flight. */
+    public void flush() {
+        List<Pending> entry = new ArrayList<>();
+        QueueChanges.Builder changes = QueueChanges.newBuilder();
+        synchronized (this) {
+            if (inFlight || waiting.isEmpty()) {
+                return;
+            }
+            inFlight = true;
+            int room = PartitionLogCommandCodec.MAX_BATCHES_BYTES;
+            while (!waiting.isEmpty()) {
+                QueueChange change = waiting.getFirst().change().build();
+                room -= CodedOutputStream.computeMessageSize(QueueChanges.CHANGES_FIELD_NUMBER, change);
+                if (room < 0) {
+                    break;
+                }
+                changes.addChanges(change);
+                entry.add(waiting.remove());
+            }
+        }
+        propose(changes.build()).whenCompleteAsync((reply, failure) -> settled(entry, failure), executor);
+    }
+
+    private CompletableFuture<?> propose(QueueChanges changes) {
+        RaftGroupHandle group = machine.group();
+        return group.propose(
+                PartitionLogCommandCodec.encode(new ChangeQueues(term, changes), group.clusterLevel()), List.of());
+    }
+
+    private void settled(List<Pending> entry, @Nullable Throwable failure) {
+        List<Pending> neverProposed;
+        synchronized (this) {
+            inFlight = false;
+            recovering = failure != null;
+            neverProposed = recovering ? List.copyOf(waiting) : List.of();
+            if (recovering) {
+                waiting.clear();
+                wakeIf(true);
+            }
+        }
+        if (failure == null) {
+            flush();
+            entry.forEach(pending -> pending.committed().complete(null));
+            return;
+        }
+        // A request may depend on an earlier change, so the outcome of each is unknown.
+        var lost = new QueueRefusedException(
+                ErrorCode.LEADERSHIP_LOST,
+                "leadership of term " + term + " was lost before the change was confirmed",
+                "");
+        Stream.concat(entry.stream(), neverProposed.stream())
+                .forEach(pending -> pending.committed().completeExceptionally(lost));
+        recover();
+    }
+
+    private void recover() {
+        if (ended) {
+            return;
+        }
+        propose(QueueChanges.getDefaultInstance())
+                .whenCompleteAsync(
+                        (reply, failure) -> {
+                            if (failure == null) {
+                                resume();
+                            } else {
+                                CompletableFuture.delayedExecutor(BARRIER_RETRY_MS, TimeUnit.MILLISECONDS, executor)
+                                        .execute(this::recover);
+                            }
+                        },
+                        executor);
+    }
+
+    private synchronized void resume() {
+        speculative = null;
+        led.clear();
+        latest = CompletableFuture.completedFuture(null);
+        recovering = false;
+    }
+
+    /** Refuses requests from now on. The changes that wait fail with their proposal. */
+    void end() {
+        ended = true;
+        revision.wakeAll();
+    }
+}
