@@ -20,6 +20,7 @@ import io.raftlog.broker.api.NodeStatusHandler;
 import io.raftlog.broker.api.PendingAppends;
 import io.raftlog.broker.api.ProduceHandler;
 import io.raftlog.broker.api.ProduceRound;
+import io.raftlog.broker.api.QueueHandler;
 import io.raftlog.broker.api.ReadLeases;
 import io.raftlog.broker.api.ReadReplicaSelector;
 import io.raftlog.broker.api.RecoveryHandler;
@@ -409,15 +410,26 @@ record Serving(
                 config.transactions(),
                 producerIds::next,
                 node.clock());
+        var queues = new QueueHandler(
+                config.nodeId(),
+                routing,
+                config.timing().groups(),
+                node.budgets().responses(),
+                threads.timer(),
+                node.clock(),
+                threads.requests(),
+                node.meter());
         var leaderQueries = new LeaderQueryHandler(
                 config.nodeId(),
                 node.images()::latest,
                 consensus.host().peers().port(),
                 listOffsets,
                 fetch,
+                queues,
                 threads.timer(),
                 threads.requests());
         node.resources().add(leaderQueries.serve(shared.gate()));
+        shared.coordinator().connect(leaderQueries);
         var configCapacity = new ConfigCapacity();
         var topics = new TopicHandler(
                 config.topicDefaults(),
@@ -456,7 +468,9 @@ record Serving(
                         metadata,
                         leaderQueries,
                         config.timing().groups(),
+                        node.clock(),
                         System::nanoTime),
+                queues,
                 new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, node.authorizer(), clock),
                 new SecurityHandler(
                         metadata,

@@ -23,6 +23,9 @@ public interface GroupLog {
      */
     CompletableFuture<Long> append(long epoch, long baseOffset, List<GroupRecord> records);
 
+    /** The Raft term of this leadership. Unlike the epoch, it also rises across a recovery from a lost majority. */
+    long term();
+
     /** Completes once a quorum has confirmed that this node is the leader, and fails otherwise. */
     CompletableFuture<Void> confirmLeadership();
 }

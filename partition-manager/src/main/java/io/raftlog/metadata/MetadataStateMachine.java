@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,7 +39,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     private volatile Optional<EntryPosition> restored;
     private volatile boolean seeded;
     private @Nullable RaftGroupHandle group;
-    private @Nullable GroupLog groupLog;
+    private @Nullable LongFunction<GroupLog> groupLogs;
 
     // The next two fields are guarded by this object's lock and change together, because a snapshot must name the last
     // entry that it includes.
@@ -93,7 +94,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     @Override
     public void opened(RaftGroupHandle group) {
         this.group = group;
-        groupLog = new ReplicatedGroupLog(group, this::groupLogImage);
+        groupLogs = term -> new ReplicatedGroupLog(group, term, this::groupLogImage);
         restored.ifPresent(this::publishRestored);
     }
 
@@ -253,7 +254,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
 
     @Override
     public void leaderReady(long term) {
-        leadership.began(Objects.requireNonNull(groupLog, "not opened yet"));
+        leadership.began(Objects.requireNonNull(groupLogs, "not opened yet").apply(term));
     }
 
     @Override

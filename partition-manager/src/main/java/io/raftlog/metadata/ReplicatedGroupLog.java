@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  *
  * @param image the group log as applied on this node
  */
-record ReplicatedGroupLog(RaftGroupHandle group, Supplier<GroupLogImage> image) implements GroupLog {
+record ReplicatedGroupLog(RaftGroupHandle group, long term, Supplier<GroupLogImage> image) implements GroupLog {
     @Override
     public CompletableFuture<GroupLogImage> open() {
         long epoch = image.get().epoch() + 1;

@@ -32,6 +32,7 @@ import io.raftlog.protocol.v1.ListTransactionsResponse;
 import io.raftlog.protocol.v1.ListedTransaction;
 import io.raftlog.protocol.v1.ProduceRequest;
 import io.raftlog.protocol.v1.ProduceResponse;
+import io.raftlog.protocol.v1.QueuesGrpc;
 import io.raftlog.protocol.v1.SecurityGrpc;
 import io.raftlog.protocol.v1.Transaction;
 import io.raftlog.protocol.v1.TransactionsGrpc;
@@ -119,6 +120,11 @@ class GrpcPermissionsTest {
             SetGroupConfigs | group {group_id: "idle" configs {key: "consumer.session.timeout.ms" value: "50000"}} | alter-configs group idle
             ListGroupConfigs | |
             DeleteGroup | group_id: "idle" | delete group idle
+            QueueHeartbeat | queue: "jobs" member_id: $member topics: "orders" | read group jobs, describe topic orders
+            AcquireRecords | queue: "jobs" member_id: $member partitions {partition {topic_id: $orders}} max_records: 1 | read group jobs, read topic orders
+            AcknowledgeRecords | queue: "jobs" member_id: $member partition {topic_id: $orders} entries {type: TYPE_REJECT count: 1} | read group jobs, read topic orders
+            ListDeadRecords | queue: "jobs" partition {topic_id: $orders} | describe group jobs, describe topic orders
+            RetryDeadRecords | queue: "jobs" partition {topic_id: $orders} end_offset: 1 | read group jobs, read topic orders
             TrimPartition | partition {topic_id: $orders} before_offset: 1 | delete topic orders
             GroupHeartbeat | group_id: "busy" member_id: $member rebalance_timeout_ms: 60000 subscription {topics: "orders"} owned {} | read group busy, describe topic orders
             AwaitAssignmentChange | group_id: "busy" member_id: $member | read group busy
@@ -156,6 +162,7 @@ class GrpcPermissionsTest {
                     ClusterGrpc.getServiceDescriptor(),
                     GroupsGrpc.getServiceDescriptor(),
                     TransactionsGrpc.getServiceDescriptor(),
+                    QueuesGrpc.getServiceDescriptor(),
                     SecurityGrpc.getServiceDescriptor())
             .flatMap(service -> service.getMethods().stream())
             .collect(Collectors.toMap(method -> String.valueOf(method.getBareMethodName()), method -> method));

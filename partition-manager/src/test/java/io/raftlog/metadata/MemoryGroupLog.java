@@ -114,6 +114,11 @@ public final class MemoryGroupLog {
     }
 
     private final class Leadership implements GroupLog {
+        @Override
+        public long term() {
+            return 1;
+        }
+
         private final List<CompletableFuture<MetadataReply>> lostReplies = new ArrayList<>();
         private boolean deposed;
 

@@ -25,6 +25,7 @@ import io.raftlog.protocol.v1.ListTransactionsResponse;
 import io.raftlog.protocol.v1.ListedTransaction;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.PartitionLag;
+import io.raftlog.protocol.v1.QueueCounts;
 import io.raftlog.protocol.v1.ReplicaMove;
 import io.raftlog.protocol.v1.Subscription;
 import io.raftlog.protocol.v1.TopicInfo;
@@ -222,13 +223,17 @@ public final class CallerView {
     /** The totals cover only what is shown. The estimate is for the whole group, so it becomes unknown. */
     GroupLag filter(GroupLag lag) {
         List<PartitionLag> shown = only(lag.getPartitionsList(), partition -> showsTopic(partition.getTopic()));
-        return shown.size() == lag.getPartitionsCount()
-                ? lag
-                : GroupLagQuery.totals(shown)
-                        .setGroupId(lag.getGroupId())
-                        .setState(lag.getState())
-                        .setMembers(lag.getMembers())
-                        .build();
+        if (shown.size() == lag.getPartitionsCount()) {
+            return lag;
+        }
+        GroupLag.Builder totals = GroupLagQuery.totals(shown);
+        if (lag.hasQueue() && !totals.hasQueue()) {
+            totals.setQueue(QueueCounts.getDefaultInstance());
+        }
+        return totals.setGroupId(lag.getGroupId())
+                .setState(lag.getState())
+                .setMembers(lag.getMembers())
+                .build();
     }
 
     /** The transaction of a group member belongs to its group. */

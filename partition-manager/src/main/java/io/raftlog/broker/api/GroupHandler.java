@@ -33,11 +33,14 @@ import io.raftlog.protocol.v1.GroupHeartbeatResponse;
 import io.raftlog.protocol.v1.GroupLag;
 import io.raftlog.protocol.v1.ListGroupsResponse;
 import io.raftlog.protocol.v1.ListedGroup;
+import io.raftlog.protocol.v1.QueueHeartbeatRequest;
+import io.raftlog.protocol.v1.QueueHeartbeatResponse;
 import io.raftlog.protocol.v1.ResetOffsetsRequest;
 import io.raftlog.protocol.v1.ResetOffsetsResponse;
 import io.raftlog.protocol.v1.UndoResetRequest;
 import io.raftlog.protocol.v1.UndoResetResponse;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -79,8 +82,12 @@ public final class GroupHandler {
     private final LeaderQueries leaders;
     private final CatchUpEstimator estimator;
     private final ResetOffsetsHandler resets;
+    private final InstantSource clock;
 
-    /** @param nanoTime a monotonic clock, used to measure how fast groups consume */
+    /**
+     * @param clock the cluster time, for the age of a queue's oldest record
+     * @param nanoTime a monotonic clock, used to measure how fast groups consume
+     */
     public GroupHandler(
             int nodeId,
             GroupCoordinator coordinator,
@@ -88,10 +95,12 @@ public final class GroupHandler {
             MetadataAccess metadata,
             LeaderQueries leaders,
             GroupSettings settings,
+            InstantSource clock,
             LongSupplier nanoTime) {
         this.nodeId = nodeId;
         this.coordinator = coordinator;
         this.metadata = metadata;
+        this.clock = clock;
         this.maxLagRows = Math.max(MIN_LAG_ROWS, settings.limits().offsets());
         this.offsets = new GroupOffsetHandler(coordinator, transactions, metadata, new EndOffsets(leaders));
         // A row needs two timestamps at most.
@@ -116,6 +125,24 @@ public final class GroupHandler {
                     }
                     return response;
                 });
+    }
+
+    /** Handles the heartbeat of a queue's worker. It refuses unknown topics. */
+    public CompletableFuture<QueueHeartbeatResponse> heartbeat(Caller caller, QueueHeartbeatRequest request) {
+        Protos.uuid("member_id", request.getMemberId());
+        require(!request.getQueue().isBlank(), "the queue has no name");
+        require(request.getMemberEpoch() >= GroupCoordinator.LEAVE_EPOCH, "the member epoch is below -1");
+        require(request.getTopicsCount() > 0, "a worker needs topics");
+        require(
+                request.getClientId().length() <= Names.MAX_LENGTH,
+                "a client id is longer than " + Names.MAX_LENGTH + " characters");
+        // A worker whose topic is deleted later keeps its other topics.
+        List<String> required =
+                request.getMemberEpoch() == GroupCoordinator.JOIN_EPOCH ? request.getTopicsList() : List.of();
+        return atCoordinator(
+                request.getQueue(),
+                () -> Futures.inBatches(required, 1, name -> metadata.topic(name))
+                        .thenCompose(found -> coordinator.heartbeat(request, caller)));
     }
 
     private static void validate(GroupHeartbeatRequest request) {
@@ -236,7 +263,7 @@ public final class GroupHandler {
                         .filter(view::showsGroup)
                         .toList());
         var query = new GroupLagQuery(
-                coordinator, metadata, leaders, estimator, request.getGroupIdsCount() != 1, maxLagRows);
+                coordinator, metadata, leaders, estimator, clock, request.getGroupIdsCount() != 1, maxLagRows);
         return groupIds.thenCompose(ids -> Futures.inBatches(
                 ids,
                 MAX_GROUPS_IN_FLIGHT,

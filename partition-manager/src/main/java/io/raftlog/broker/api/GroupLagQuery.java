@@ -18,11 +18,16 @@ import io.raftlog.protocol.v1.GroupInfo;
 import io.raftlog.protocol.v1.GroupLag;
 import io.raftlog.protocol.v1.GroupMember;
 import io.raftlog.protocol.v1.PartitionLag;
+import io.raftlog.protocol.v1.QueueCounts;
+import io.raftlog.protocol.v1.QueueStatus;
+import io.raftlog.protocol.v1.TopicLag;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -49,7 +54,9 @@ final class GroupLagQuery {
     private static final int MAX_PARTITIONS_IN_FLIGHT = 128;
 
     private final Function<String, CompletableFuture<GroupWithOffsets>> groups;
+    private final GroupCoordinator coordinator;
     private final MetadataAccess metadata;
+    private final InstantSource clock;
     private final LeaderQueries leaders;
     private final CatchUpEstimator estimator;
     private final boolean manyGroups;
@@ -65,10 +72,13 @@ final class GroupLagQuery {
             MetadataAccess metadata,
             LeaderQueries leaders,
             CatchUpEstimator estimator,
+            InstantSource clock,
             boolean manyGroups,
             long maxRows) {
         this.groups = coordinator.reader();
+        this.coordinator = coordinator;
         this.metadata = metadata;
+        this.clock = clock;
         this.leaders = new MemoizedLeaderQueries(leaders);
         this.estimator = estimator;
         this.manyGroups = manyGroups;
@@ -80,7 +90,61 @@ final class GroupLagQuery {
         if (exceeded.isPresent()) {
             return new RequestException(exceeded.get()).toFuture();
         }
-        return groups.apply(groupId).thenCompose(read -> lag(read.group(), read.offsets()));
+        return groups.apply(groupId)
+                .thenCompose(
+                        read -> read.group().getQueue() ? queueLag(read.group()) : lag(read.group(), read.offsets()));
+    }
+
+    private CompletableFuture<GroupLag> queueLag(GroupInfo group) {
+        return coordinator.queue(group.getGroupId()).thenCompose(statuses -> {
+            RequestException.throwIfPresent(countRows(Math.max(statuses.size(), group.getMembersCount())));
+            MetadataImage image = metadata.image();
+            List<Offset> sorted = statuses.keySet().stream()
+                    .flatMap(id -> image.topic(id.topicId()).map(topic -> Offset.none(id, topic.name())).stream())
+                    .sorted(Offset.BY_PARTITION)
+                    .toList();
+            return Futures.inBatches(
+                            sorted,
+                            MAX_PARTITIONS_IN_FLIGHT,
+                            each -> queueLag(each, Objects.requireNonNull(statuses.get(each.partition()))))
+                    .thenApply(lags -> {
+                        GroupLag total = total(group, lags);
+                        return total.toBuilder().setQueue(total.getQueue()).build();
+                    });
+        });
+    }
+
+    /** The time lag of a queue is the age of its oldest record, because one record may be stuck while the end stands still. */
+    private CompletableFuture<PartitionLag> queueLag(Offset partition, QueueStatus status) {
+        QueueCounts counts = status.getCounts();
+        var lag = PartitionLag.newBuilder()
+                .setTopic(partition.topic())
+                .setPartition(Protos.partitionId(partition.partition()))
+                .setQueue(counts);
+        if (status.hasError()) {
+            return CompletableFuture.completedFuture(
+                    unknown(lag.setCommittedOffset(UNKNOWN), status.getError()).build());
+        }
+        lag.setCommittedOffset(status.getStartOffset())
+                .setLogStartOffset(status.getLogStartOffset())
+                .setEndOffset(status.getEndOffset())
+                .setRecords(counts.getWaiting() + counts.getInFlight() + counts.getDelayed());
+        return lag.getRecords() == 0
+                ? CompletableFuture.completedFuture(lag.build())
+                : leaders.recordAt(partition.partition(), status.getStartOffset())
+                        .handle((oldest, failure) -> lag.setBehindMs(
+                                        oldest == null || oldest.timestamp() < 0
+                                                ? UNKNOWN
+                                                : Math.max(0, clock.millis() - oldest.timestamp()))
+                                .build());
+    }
+
+    private static PartitionLag.Builder unknown(PartitionLag.Builder lag, io.raftlog.protocol.v1.Error error) {
+        return lag.setError(error)
+                .setLogStartOffset(UNKNOWN)
+                .setEndOffset(UNKNOWN)
+                .setRecords(UNKNOWN)
+                .setBehindMs(UNKNOWN);
     }
 
     /** Counts visited partitions or members. Returns the refusal if the request has exceeded its limit. */
@@ -142,12 +206,8 @@ final class GroupLagQuery {
                             .setRecords(Math.max(0, log.end() - next));
                     return addTimeLag(lag, partition, next, log.end());
                 })
-                .exceptionally(failure -> lag.setError(
-                                Protos.error(RequestException.unwrap(failure).refusal()))
-                        .setLogStartOffset(UNKNOWN)
-                        .setEndOffset(UNKNOWN)
-                        .setRecords(UNKNOWN)
-                        .setBehindMs(UNKNOWN))
+                .exceptionally(failure -> unknown(
+                        lag, Protos.error(RequestException.unwrap(failure).refusal())))
                 .thenApply(PartitionLag.Builder::build);
     }
 
@@ -191,11 +251,27 @@ final class GroupLagQuery {
                 partitions.stream().mapToLong(PartitionLag::getRecords).summaryStatistics();
         LongSummaryStatistics behindMs =
                 partitions.stream().mapToLong(PartitionLag::getBehindMs).summaryStatistics();
-        return GroupLag.newBuilder()
-                .setRecords(records.getMin() >= 0 ? records.getSum() : UNKNOWN)
+        GroupLag.Builder lag = GroupLag.newBuilder();
+        partitions.stream()
+                .filter(PartitionLag::hasQueue)
+                .map(PartitionLag::getQueue)
+                .reduce(GroupLagQuery::sum)
+                .ifPresent(lag::setQueue);
+        return lag.setRecords(records.getMin() >= 0 ? records.getSum() : UNKNOWN)
                 .setBehindMs(behindMs.getMin() >= 0 ? Math.max(0, behindMs.getMax()) : UNKNOWN)
                 .setCaughtUpInMs(UNKNOWN)
                 .addAllPartitions(partitions);
+    }
+
+    private static QueueCounts sum(QueueCounts one, QueueCounts other) {
+        return QueueCounts.newBuilder()
+                .setWaiting(one.getWaiting() + other.getWaiting())
+                .setInFlight(one.getInFlight() + other.getInFlight())
+                .setDelayed(one.getDelayed() + other.getDelayed())
+                .setDead(one.getDead() + other.getDead())
+                .setUnlisted(one.getUnlisted() + other.getUnlisted())
+                .setDeleted(one.getDeleted() + other.getDeleted())
+                .build();
     }
 
     /** Replaces the partitions of a lag with their totals by topic. */
@@ -205,10 +281,13 @@ final class GroupLagQuery {
                 .collect(Collectors.groupingBy(PartitionLag::getTopic, TreeMap::new, Collectors.toList()))
                 .forEach((topic, partitions) -> {
                     GroupLag.Builder totals = totals(partitions);
-                    summary.addTopicsBuilder()
+                    TopicLag.Builder added = summary.addTopicsBuilder()
                             .setTopic(topic)
                             .setRecords(totals.getRecords())
                             .setBehindMs(totals.getBehindMs());
+                    if (totals.hasQueue()) {
+                        added.setQueue(totals.getQueue());
+                    }
                 });
         return summary.build();
     }

@@ -67,6 +67,9 @@ record GroupOffsetHandler(
         Optional<TransactionalProducer> transaction = request.hasTransaction()
                 ? Optional.of(TransactionalProducer.of(request.getTransaction()))
                 : Optional.empty();
+        if (request.getQueue() && (!request.getCopies() || member.isPresent() || transaction.isPresent())) {
+            throw RequestException.invalid("only copies set the start offsets of a queue");
+        }
         List<PartitionId> partitions = request.getOffsetsList().stream()
                 .map(offset -> Protos.partitionId(offset.getPartition()))
                 .toList();
@@ -90,6 +93,9 @@ record GroupOffsetHandler(
                     }
                     List<Offset> valid =
                             validated.stream().flatMap(Optional::stream).toList();
+                    if (request.getQueue()) {
+                        return coordinator.copyQueue(request.getGroupId(), valid, view.owner());
+                    }
                     return coordinator
                             .commit(new Commit(
                                     request.getGroupId(),

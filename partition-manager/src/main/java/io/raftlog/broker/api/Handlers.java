@@ -15,6 +15,7 @@ public record Handlers(
         NodeStatusHandler nodeStatus,
         QuorumHandler quorum,
         GroupHandler groups,
+        QueueHandler queues,
         TransactionHandler transactions,
         SecurityHandler security,
         SecurityStatusHandler securityStatus) {}

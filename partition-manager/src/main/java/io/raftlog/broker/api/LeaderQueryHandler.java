@@ -2,6 +2,7 @@ package io.raftlog.broker.api;
 
 import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.group.LeaderQueries;
+import io.raftlog.broker.group.QueueCalls;
 import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.broker.runtime.LeaderRedirect;
 import io.raftlog.broker.runtime.Protos;
@@ -15,7 +16,9 @@ import io.raftlog.partition.Isolation;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import io.raftlog.peer.v1.LeaderQuery;
 import io.raftlog.peer.v1.LeaderQueryResponse;
+import io.raftlog.peer.v1.QueueCall;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.QueueStatus;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
@@ -37,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe.
  */
-public final class LeaderQueryHandler implements LeaderQueries {
+public final class LeaderQueryHandler implements LeaderQueries, QueueCalls {
     private static final PeerPort.Method<LeaderQuery, LeaderQueryResponse> METHOD =
             new PeerPort.Method<>("leader-queries", LeaderQuery.parser(), LeaderQueryResponse.parser());
 
@@ -56,6 +59,7 @@ public final class LeaderQueryHandler implements LeaderQueries {
     private final PeerPort port;
     private final ListOffsetsHandler listOffsets;
     private final FetchHandler fetch;
+    private final QueueHandler queues;
     private final RequestTimer timer;
     private final Executor executor;
 
@@ -66,6 +70,7 @@ public final class LeaderQueryHandler implements LeaderQueries {
             PeerPort port,
             ListOffsetsHandler listOffsets,
             FetchHandler fetch,
+            QueueHandler queues,
             RequestTimer timer,
             Executor executor) {
         this.self = self;
@@ -73,6 +78,7 @@ public final class LeaderQueryHandler implements LeaderQueries {
         this.port = port;
         this.listOffsets = listOffsets;
         this.fetch = fetch;
+        this.queues = queues;
         this.timer = timer;
         this.executor = executor;
     }
@@ -88,22 +94,19 @@ public final class LeaderQueryHandler implements LeaderQueries {
                 query -> turns.supply(
                                 Math.floorMod(query.getPartition().hashCode(), QUEUES),
                                 () -> gate.refusal()
-                                        .map(refusal -> new RequestException(refusal).<TimedOffset>toFuture())
+                                        .map(refusal -> new RequestException(refusal).<LeaderQueryResponse>toFuture())
                                         .orElseGet(() -> queryLocally(query)))
                         .thenCompose(started -> started)
                         .handle(LeaderQueryHandler::toResponse));
     }
 
-    private static LeaderQueryResponse toResponse(@Nullable TimedOffset found, @Nullable Throwable failure) {
-        LeaderQueryResponse.Builder response = LeaderQueryResponse.newBuilder();
+    private static LeaderQueryResponse toResponse(@Nullable LeaderQueryResponse found, @Nullable Throwable failure) {
         if (found != null) {
-            return response.setOffset(found.offset())
-                    .setTimestamp(found.timestamp())
-                    .build();
+            return found;
         }
         RequestException error = RequestException.find(Objects.requireNonNull(failure))
                 .orElseThrow(() -> new CompletionException(failure));
-        return response.setError(Protos.error(error)).build();
+        return LeaderQueryResponse.newBuilder().setError(Protos.error(error)).build();
     }
 
     @Override
@@ -118,15 +121,35 @@ public final class LeaderQueryHandler implements LeaderQueries {
         } else {
             throw new AssertionError(position);
         }
-        return new Search(partition, query).start();
+        return new Search(partition, query).start().thenApply(LeaderQueryHandler::decode);
     }
 
     @Override
     public CompletableFuture<TimedOffset> recordAt(PartitionId partition, long offset) {
-        return new Search(partition, LeaderQuery.newBuilder().setAtOffset(offset)).start();
+        return new Search(partition, LeaderQuery.newBuilder().setAtOffset(offset))
+                .start()
+                .thenApply(LeaderQueryHandler::decode);
     }
 
-    private CompletableFuture<TimedOffset> query(int node, LeaderQuery query) {
+    @Override
+    public CompletableFuture<QueueStatus> call(PartitionId partition, QueueCall call) {
+        return new Search(partition, LeaderQuery.newBuilder().setQueue(call))
+                .start()
+                .thenApply(LeaderQueryResponse::getQueue);
+    }
+
+    private static TimedOffset decode(LeaderQueryResponse response) {
+        return new TimedOffset(response.getOffset(), response.getTimestamp());
+    }
+
+    private static CompletableFuture<LeaderQueryResponse> encode(CompletableFuture<TimedOffset> result) {
+        return result.thenApply(found -> LeaderQueryResponse.newBuilder()
+                .setOffset(found.offset())
+                .setTimestamp(found.timestamp())
+                .build());
+    }
+
+    private CompletableFuture<LeaderQueryResponse> query(int node, LeaderQuery query) {
         if (node == self) {
             return queryLocally(query);
         }
@@ -139,18 +162,23 @@ public final class LeaderQueryHandler implements LeaderQueries {
                             } else if (response.hasError()) {
                                 throw Protos.exception(response.getError());
                             }
-                            return new TimedOffset(response.getOffset(), response.getTimestamp());
+                            return response;
                         },
                         executor);
     }
 
-    private CompletableFuture<TimedOffset> queryLocally(LeaderQuery query) {
+    private CompletableFuture<LeaderQueryResponse> queryLocally(LeaderQuery query) {
         PartitionId partition = Protos.partitionId(query.getPartition());
         return switch (query.getQueryCase()) {
-            case EARLIEST -> listOffsets.handle(partition, new OffsetPosition.Earliest());
-            case LAST_STABLE -> listOffsets.handle(partition, new OffsetPosition.LastStable());
-            case AT_TIME_MS -> listOffsets.handle(partition, new OffsetPosition.AtTime(query.getAtTimeMs()));
-            case AT_OFFSET -> readRecord(partition, query.getAtOffset());
+            case EARLIEST -> encode(listOffsets.handle(partition, new OffsetPosition.Earliest()));
+            case LAST_STABLE -> encode(listOffsets.handle(partition, new OffsetPosition.LastStable()));
+            case AT_TIME_MS -> encode(listOffsets.handle(partition, new OffsetPosition.AtTime(query.getAtTimeMs())));
+            case AT_OFFSET -> encode(readRecord(partition, query.getAtOffset()));
+            case QUEUE ->
+                queues.serve(partition, query.getQueue())
+                        .thenApply(status -> LeaderQueryResponse.newBuilder()
+                                .setQueue(status)
+                                .build());
             case QUERY_NOT_SET -> throw RequestException.invalid("this node does not know this kind of query");
         };
     }
@@ -190,7 +218,7 @@ public final class LeaderQueryHandler implements LeaderQueries {
     private final class Search {
         private final PartitionId partition;
         private final LeaderQuery query;
-        private final CompletableFuture<TimedOffset> result = new CompletableFuture<>();
+        private final CompletableFuture<LeaderQueryResponse> result = new CompletableFuture<>();
         private final List<Integer> candidates = new ArrayList<>();
         private int round;
 
@@ -199,7 +227,7 @@ public final class LeaderQueryHandler implements LeaderQueries {
             this.query = query.setPartition(Protos.partitionId(partition)).build();
         }
 
-        CompletableFuture<TimedOffset> start() {
+        CompletableFuture<LeaderQueryResponse> start() {
             startRound();
             return result;
         }

@@ -36,10 +36,11 @@ final class GroupConfigKeys {
                             + " long for a single reader.");
 
     static {
-        for (String protocol : new String[] {"consumer", "streams"}) {
-            defineWithBounds(protocol, "session.timeout.ms", 45_000, 60_000, "session timeout");
-            defineWithBounds(protocol, "heartbeat.interval.ms", 5_000, 15_000, "heartbeat interval");
+        for (String protocol : new String[] {"consumer", "streams", "share"}) {
+            defineWithBounds(protocol, "session.timeout.ms", 45_000, 45_000, 60_000, "session timeout");
+            defineWithBounds(protocol, "heartbeat.interval.ms", 5_000, 5_000, 15_000, "heartbeat interval");
         }
+        defineWithBounds("share", "record.lock.duration.ms", 30_000, 15_000, 60_000, "lock duration");
     }
 
     private GroupConfigKeys() {}
@@ -50,19 +51,19 @@ final class GroupConfigKeys {
         return others;
     }
 
-    /**
-     * Defines three keys: the default for all groups, and the minimum and maximum that a single group may set. Both the
-     * default and the minimum are initially {@code value}.
-     */
-    private static void defineWithBounds(String protocol, String suffix, int value, int max, String meaning) {
+    /** Defines three keys: the default for all groups, and the minimum and maximum that a single group may set. */
+    private static void defineWithBounds(String protocol, String suffix, int value, int min, int max, String meaning) {
         String prefix = "group." + protocol + ".";
         String groupKey = protocol + "." + suffix;
-        String doc = "The " + meaning + " of Kafka clients with group.protocol=" + protocol
+        String doc = "The " + meaning + " of "
+                + (protocol.equals("share")
+                        ? "Kafka's share consumers"
+                        : "Kafka clients with group.protocol=" + protocol)
                 + ", unless their group sets " + groupKey + ".";
         String bound = " value of " + prefix + suffix + ", and of a group's " + groupKey + ".";
         DEFINITIONS
                 .define(prefix + suffix, INT, value, atLeast(1), LOW, doc)
-                .define(prefix + "min." + suffix, INT, value, atLeast(1), LOW, "Lowest" + bound)
+                .define(prefix + "min." + suffix, INT, min, atLeast(1), LOW, "Lowest" + bound)
                 .define(prefix + "max." + suffix, INT, max, atLeast(1), LOW, "Highest" + bound);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.config;
 
+import io.raftlog.partition.queue.QueuePolicy;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.time.Duration;
@@ -7,6 +8,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.IntFunction;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
@@ -32,6 +35,17 @@ public record GroupSettings(
         GroupLimits limits,
         Duration offsetsRetention,
         Map<String, Integer> kafkaConfigs) {
+    private static final ConfigDef OWN_DEFINITIONS = new ConfigDef()
+            .define(
+                    QueueSettings.DELAY,
+                    ConfigDef.Type.LONG,
+                    0L,
+                    ConfigDef.Range.between(0, Duration.ofDays(365).toMillis()),
+                    ConfigDef.Importance.LOW,
+                    "How long after its timestamp a record of a queue is first delivered.");
+
+    private static final ConfigDef DEFINITIONS = Utils.mergeConfigs(List.of(GroupConfig.CONFIG_DEF, OWN_DEFINITIONS));
+
     public GroupSettings {
         kafkaConfigs = Map.copyOf(kafkaConfigs);
         if (sessionTimeout.compareTo(heartbeatInterval) <= 0) {
@@ -44,10 +58,11 @@ public record GroupSettings(
     public Optional<String> conflict() {
         try {
             var config = new GroupCoordinatorConfig(coordinatorConfig());
+            var unused = new ShareGroupConfig(coordinatorConfig());
             return config.classicGroupMinSessionTimeoutMs() <= config.classicGroupMaxSessionTimeoutMs()
                     ? Optional.empty()
                     : Optional.of("group.min.session.timeout.ms must not be above group.max.session.timeout.ms");
-        } catch (IllegalArgumentException e) {
+        } catch (IllegalArgumentException | ConfigException e) {
             return Optional.of(String.valueOf(e.getMessage()));
         }
     }
@@ -56,7 +71,9 @@ public record GroupSettings(
     public Optional<Refusal> check(Map<String, String> groupConfigs) {
         AbstractConfig node = coordinatorConfig();
         try {
-            GroupConfig.validate(groupConfigs, new GroupCoordinatorConfig(node), new ShareGroupConfig(node));
+            OWN_DEFINITIONS.parse(groupConfigs);
+            GroupConfig.validate(
+                    forLibrary(groupConfigs), new GroupCoordinatorConfig(node), new ShareGroupConfig(node));
             return Optional.empty();
         } catch (ConfigException | InvalidConfigurationException e) {
             return Optional.of(Refusal.of(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage())));
@@ -65,7 +82,41 @@ public record GroupSettings(
 
     /** The names, types and defaults of the settings that a group can override. */
     public static ConfigDef definitions() {
-        return GroupConfig.CONFIG_DEF;
+        return DEFINITIONS;
+    }
+
+    /** The settings of a group that Kafka's coordinator knows. */
+    public static Map<String, String> forLibrary(Map<String, String> groupConfigs) {
+        Map<String, String> known = new HashMap<>(groupConfigs);
+        known.keySet().removeAll(OWN_DEFINITIONS.names());
+        return known;
+    }
+
+    /** @param groupConfigs the settings of the queue's group, which {@link #check} has accepted */
+    public QueueSettings queue(Map<String, String> groupConfigs) {
+        Function<String, Optional<String>> own =
+                key -> Optional.ofNullable(groupConfigs.get(key)).map(String::trim);
+        Optional<Integer> lockMs =
+                own.apply(GroupConfig.SHARE_RECORD_LOCK_DURATION_MS_CONFIG).map(Integer::valueOf);
+        IntFunction<QueuePolicy> policy = defaultLockMs -> new QueuePolicy(
+                lockMs.orElse(defaultLockMs),
+                own.apply(GroupConfig.SHARE_DELIVERY_COUNT_LIMIT_CONFIG)
+                        .map(Integer::valueOf)
+                        .orElse(ShareGroupConfig.SHARE_GROUP_DELIVERY_COUNT_LIMIT_DEFAULT),
+                own.apply(GroupConfig.SHARE_PARTITION_MAX_RECORD_LOCKS_CONFIG)
+                        .map(Integer::valueOf)
+                        .orElse(ShareGroupConfig.SHARE_GROUP_PARTITION_MAX_RECORD_LOCKS_DEFAULT),
+                own.apply(QueueSettings.DELAY).map(Long::valueOf).orElse(0L));
+        return new QueueSettings(
+                policy.apply(kafkaConfigs.getOrDefault(
+                        ShareGroupConfig.SHARE_GROUP_RECORD_LOCK_DURATION_MS_CONFIG,
+                        ShareGroupConfig.SHARE_GROUP_RECORD_LOCK_DURATION_MS_DEFAULT)),
+                policy.apply(sessionTimeoutMs()),
+                own.apply(GroupConfig.SHARE_ISOLATION_LEVEL_CONFIG).equals(Optional.of("read_committed")),
+                own.apply(GroupConfig.SHARE_RENEW_ACKNOWLEDGE_ENABLE_CONFIG)
+                        .map(Boolean::valueOf)
+                        .orElse(true),
+                own.apply(GroupConfig.SHARE_AUTO_OFFSET_RESET_CONFIG));
     }
 
     public int heartbeatIntervalMs() {
@@ -84,6 +135,7 @@ public record GroupSettings(
         set.put(GroupCoordinatorConfig.STREAMS_GROUP_MAX_SIZE_CONFIG, limits.members());
         // Compute assignments immediately. By default, Kafka's coordinator delays them by up to a second.
         set.put(GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
+        set.put(GroupCoordinatorConfig.SHARE_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
         // Offsets do not expire: a group that was stopped for a week must not start from the beginning.
         set.put(GroupCoordinatorConfig.OFFSETS_RETENTION_MINUTES_CONFIG, Integer.MAX_VALUE);
         return new AbstractConfig(

@@ -12,6 +12,9 @@ import io.raftlog.protocol.v1.GroupHeartbeatRequest;
 import io.raftlog.protocol.v1.GroupHeartbeatResponse;
 import io.raftlog.protocol.v1.GroupInfo;
 import io.raftlog.protocol.v1.ListedGroup;
+import io.raftlog.protocol.v1.QueueHeartbeatRequest;
+import io.raftlog.protocol.v1.QueueHeartbeatResponse;
+import io.raftlog.protocol.v1.QueueStatus;
 import io.raftlog.protocol.v1.Rebalance;
 import java.time.Duration;
 import java.util.Collection;
@@ -47,6 +50,19 @@ public interface GroupCoordinator {
      */
     CompletableFuture<GroupHeartbeatResponse> heartbeat(GroupHeartbeatRequest request, Caller caller);
 
+    /** Handles the validated heartbeat of a queue's worker. A join creates the queue in the partitions that lack it. */
+    CompletableFuture<QueueHeartbeatResponse> heartbeat(QueueHeartbeatRequest request, Caller caller);
+
+    /** Asks the leaders about a queue; empty if the group is none. A partition that fails has an error in its status. */
+    CompletableFuture<Map<PartitionId, QueueStatus>> queue(String groupId);
+
+    /**
+     * Sets the start offsets of a queue without members for a mirror, and creates the queue if necessary.
+     *
+     * @return the partitions that have failed
+     */
+    CompletableFuture<Map<PartitionId, Refusal>> copyQueue(String groupId, List<Offset> offsets, String owner);
+
     /**
      * Waits for an assignment change. Completes with true as soon as the member's next heartbeat would return a new
      * assignment. Completes with false after the timeout, or when the same member starts another wait.
@@ -62,7 +78,7 @@ public interface GroupCoordinator {
      */
     CompletableFuture<Map<PartitionId, Refusal>> commit(Commit commit);
 
-    /** All committed offsets. Fails if the given member is fenced. */
+    /** All committed offsets, or the start offsets of a queue. Fails if the given member is fenced. */
     CompletableFuture<GroupOffsets> offsets(String groupId, Optional<MemberEpoch> member);
 
     /**

@@ -72,11 +72,32 @@ final class GroupMeters {
                         .collect(Collectors.toMap(GroupMeters::tags, TopicLag::records)));
         gauges.set(
                 "raftlog.group.lag.seconds",
-                "Consumer group lag in seconds: the time between the oldest unprocessed record and the newest record",
+                "Consumer group lag in seconds: the time between the oldest unprocessed record and the newest record. For a queue, the age of the oldest unfinished record",
                 lags.stream()
                         .filter(lag -> lag.behindMs() >= 0)
                         .collect(Collectors.toMap(GroupMeters::tags, lag -> lag.behindMs() / 1e3)));
+        setQueues(lags);
         countRebalances(groups);
+    }
+
+    /** A count that lacks a partition is left out, or an alert would take its return for growth. */
+    private void setQueues(List<TopicLag> lags) {
+        Map<Tags, Long> records = new HashMap<>();
+        Map<Tags, Long> deleted = new HashMap<>();
+        for (TopicLag lag : lags) {
+            lag.queue().filter(counts -> lag.records() >= 0).ifPresent(counts -> {
+                records.put(tags(lag).and("state", "waiting"), counts.getWaiting());
+                records.put(tags(lag).and("state", "in_flight"), counts.getInFlight());
+                records.put(tags(lag).and("state", "delayed"), counts.getDelayed());
+                records.put(tags(lag).and("state", "dead"), counts.getDead());
+                deleted.put(tags(lag), counts.getDeleted());
+            });
+        }
+        gauges.set("raftlog.queue.records", "Records of a queue that are waiting, in flight, delayed or dead", records);
+        gauges.set(
+                "raftlog.queue.deleted.records",
+                "Records that were deleted from the log before a queue had finished them",
+                deleted);
     }
 
     private static Tags tags(TopicLag lag) {

@@ -6,6 +6,7 @@ import io.raftlog.protocol.v1.GetGroupHistoryResponse;
 import io.raftlog.protocol.v1.GetGroupLagRequest;
 import io.raftlog.protocol.v1.GroupLag;
 import io.raftlog.protocol.v1.ListedGroup;
+import io.raftlog.protocol.v1.QueueCounts;
 import io.raftlog.protocol.v1.Rebalance;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.time.Duration;
@@ -32,7 +33,7 @@ record GroupReport(String groupId, boolean active, List<TopicLag> lags, List<Epo
     private static final int MAX_INACTIVE_GROUPS = 1_000;
 
     /** The lag of a group in one topic. A value is -1 if it is unknown for one of the partitions. */
-    record TopicLag(String groupId, String topic, long records, long behindMs) {}
+    record TopicLag(String groupId, String topic, long records, long behindMs, Optional<QueueCounts> queue) {}
 
     /** A group epoch, with the cause and the time of the rebalance that began it. */
     record Epoch(int number, RebalanceCause cause, long atMs) {}
@@ -76,7 +77,11 @@ record GroupReport(String groupId, boolean active, List<TopicLag> lags, List<Epo
                 active,
                 lag.getTopicsList().stream()
                         .map(topic -> new TopicLag(
-                                lag.getGroupId(), topic.getTopic(), topic.getRecords(), topic.getBehindMs()))
+                                lag.getGroupId(),
+                                topic.getTopic(),
+                                topic.getRecords(),
+                                topic.getBehindMs(),
+                                Optional.of(topic.getQueue()).filter(counts -> topic.hasQueue())))
                         .toList(),
                 rebalances.stream()
                         .map(rebalance ->

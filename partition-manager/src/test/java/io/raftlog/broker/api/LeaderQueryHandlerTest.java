@@ -95,6 +95,7 @@ class LeaderQueryHandlerTest {
                 port,
                 new ListOffsetsHandler(node.routing, DEADLINE, Runnable::run, () -> 0),
                 node.fetch(1 << 20),
+                node.queues(),
                 timer,
                 Runnable::run);
     }

@@ -190,7 +190,14 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 producerIds::next,
                 clock);
         var leaderQueries = new LeaderQueryHandler(
-                NODE, metadata::image, PeerPorts.DISCONNECTED, listOffsets, fetch(1 << 20), this, Runnable::run);
+                NODE,
+                metadata::image,
+                PeerPorts.DISCONNECTED,
+                listOffsets,
+                fetch(1 << 20),
+                queues(),
+                this,
+                Runnable::run);
         var status = new NodeStatusHandler(
                 new NodeStatusHandler.Identity(NODE, "c", "9.9", 17),
                 this,
@@ -242,7 +249,8 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 status,
                 new QuorumHandler(
                         Optional::empty, Optional::empty, () -> 0, index -> List.of(), PeerPorts.DISCONNECTED),
-                new GroupHandler(NODE, groups, transactions, metadata, leaderQueries, GROUP_SETTINGS, () -> 0),
+                new GroupHandler(NODE, groups, transactions, metadata, leaderQueries, GROUP_SETTINGS, clock, () -> 0),
+                queues(),
                 new TransactionHandler(transactions, () -> groups.epoch(), metadata, Authorizer.ALLOW_ALL, clock),
                 new SecurityHandler(
                         metadata,
@@ -303,6 +311,18 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     @Override
     public Optional<LocalPartition> find(PartitionId id) {
         return Optional.ofNullable(partitions.get(id));
+    }
+
+    QueueHandler queues() {
+        return new QueueHandler(
+                NODE,
+                routing,
+                GROUP_SETTINGS,
+                new MemoryPool(FETCH_MEMORY),
+                this,
+                InstantSource.fixed(Instant.EPOCH),
+                Runnable::run,
+                NodeMeter.NONE);
     }
 
     @Override

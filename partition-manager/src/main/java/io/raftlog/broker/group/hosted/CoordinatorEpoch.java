@@ -27,6 +27,7 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime;
 import org.apache.kafka.coordinator.group.GroupConfigManager;
 import org.apache.kafka.coordinator.group.GroupCoordinatorConfig;
 import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
+import org.apache.kafka.coordinator.group.api.assignor.ShareGroupPartitionAssignor;
 import org.apache.kafka.coordinator.group.metrics.GroupCoordinatorMetrics;
 
 /**
@@ -76,7 +77,7 @@ final class CoordinatorEpoch implements AutoCloseable {
         var partition = new GroupLogPartition(log, image, transactions, threads.background(), onFailure);
         var started = new CompletableFuture<Void>();
         loaded = partition.loaded().thenCompose(summary -> started);
-        var config = new GroupCoordinatorConfig(settings.coordinatorConfig());
+        var config = libraryConfig(settings);
         overrides = new GroupOverrides(settings);
         overrides.update(metadata.groupConfigs());
 
@@ -105,6 +106,21 @@ final class CoordinatorEpoch implements AutoCloseable {
                 .build();
         runtime.onMetadataUpdate(topics.emptyDelta(), topics);
         runtime.scheduleLoadOperation(SHARD, 1);
+    }
+
+    private static GroupCoordinatorConfig libraryConfig(GroupSettings settings) {
+        return new GroupCoordinatorConfig(settings.coordinatorConfig()) {
+            /** Kafka's own setting allows at most 1,000. */
+            @Override
+            public int shareGroupMaxSize() {
+                return settings.limits().members();
+            }
+
+            @Override
+            public List<ShareGroupPartitionAssignor> shareGroupAssignors() {
+                return List.of(new QueueAssignor());
+            }
+        };
     }
 
     private static GroupCoordinatorShard.Builder shard(
@@ -210,6 +226,11 @@ final class CoordinatorEpoch implements AutoCloseable {
     /** Completes once this node has confirmed with a majority that it still leads. */
     CompletableFuture<Void> confirmLeadership() {
         return log.confirmLeadership();
+    }
+
+    /** See {@link GroupLog#term}. */
+    long term() {
+        return log.term();
     }
 
     /** The epoch number, which is higher than that of every earlier coordinator. */

@@ -11,6 +11,7 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.GroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
+import org.apache.kafka.coordinator.group.generated.ShareGroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
 
 /**
@@ -55,6 +56,9 @@ record DeletedGroupNotes(GroupIndex index) {
                 hasMetadata.put(group.groupId(), exists);
                 deleted.add(group.groupId());
             } else if (record.key() instanceof StreamsGroupMetadataKey group) {
+                hasMetadata.put(group.groupId(), exists);
+                deleted.add(group.groupId());
+            } else if (record.key() instanceof ShareGroupMetadataKey group) {
                 hasMetadata.put(group.groupId(), exists);
                 deleted.add(group.groupId());
             } else if (record.key() instanceof GroupMetadataKey group) {

@@ -45,7 +45,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes groups of all three protocols (classic, consumer, streams) in the terms of consumer groups.
+ * Describes groups of all protocols (classic, consumer, streams, share) in the terms of consumer groups.
  *
  * <p>Confined to the coordinator's thread. Each {@code committed} parameter is a group log offset; only changes up to
  * that offset are visible.
@@ -107,6 +107,7 @@ final class GroupDescriber {
                 .map(group -> ListedGroup.newBuilder()
                         .setGroupId(group.groupId())
                         .setState(state(group.groupState()))
+                        .setQueue(groups.isQueue(group.groupId()))
                         .setMembers(
                                 group.groupType().equals(Group.GroupType.CLASSIC.toString())
                                         ? classicMemberCount(group.groupId(), committed)
@@ -147,6 +148,7 @@ final class GroupDescriber {
     GroupInfo.Builder describe(String groupId, long committed) {
         return consumerGroup(groupId, committed)
                 .or(() -> streamsGroup(groupId, committed))
+                .or(() -> queue(groupId, committed))
                 .or(() -> classicGroup(groupId, committed))
                 .or(() -> offsetsOnlyGroup(groupId, committed))
                 .orElseThrow(() -> notFound(groupId))
@@ -212,6 +214,32 @@ final class GroupDescriber {
         Set<PartitionId> partitions = new HashSet<>();
         assignment.topicPartitions().forEach(topic -> GroupIndex.add(topic.topicId(), topic.partitions(), partitions));
         return Assignments.byTopic(partitions, image.get());
+    }
+
+    private Optional<GroupInfo.Builder> queue(String groupId, long committed) {
+        var group = library.shareGroupDescribe(List.of(groupId), committed).get(0);
+        if (group.errorCode() != Errors.NONE.code()) {
+            return Optional.empty();
+        }
+        Stream<GroupMember> members = group.members().stream().map(member -> {
+            Set<PartitionId> partitions = new HashSet<>();
+            member.assignment()
+                    .topicPartitions()
+                    .forEach(topic -> GroupIndex.add(topic.topicId(), topic.partitions(), partitions));
+            List<AssignedTopic> assigned = Assignments.byTopic(partitions, image.get());
+            return member(member.memberId(), null, member.clientId(), member.clientHost())
+                    .setMemberEpoch(member.memberEpoch())
+                    .setSubscription(Subscription.newBuilder().addAllTopics(member.subscribedTopicNames()))
+                    .addAllAssigned(assigned)
+                    .addAllTarget(assigned)
+                    .build();
+        });
+        return Optional.of(GroupInfo.newBuilder()
+                .setQueue(true)
+                .setState(state(group.groupState()))
+                .setGroupEpoch(group.groupEpoch())
+                .setAssignor(group.assignorName())
+                .addAllMembers(sorted(members)));
     }
 
     private Optional<GroupInfo.Builder> streamsGroup(String groupId, long committed) {

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -32,6 +33,12 @@ import org.apache.kafka.coordinator.group.generated.GroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.GroupMetadataValue;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
+import org.apache.kafka.coordinator.group.generated.ShareGroupMemberMetadataKey;
+import org.apache.kafka.coordinator.group.generated.ShareGroupMemberMetadataValue;
+import org.apache.kafka.coordinator.group.generated.ShareGroupMetadataKey;
+import org.apache.kafka.coordinator.group.generated.ShareGroupMetadataValue;
+import org.apache.kafka.coordinator.group.generated.ShareGroupStatePartitionMetadataKey;
+import org.apache.kafka.coordinator.group.generated.ShareGroupStatePartitionMetadataValue;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMemberMetadataKey;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMemberMetadataValue;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
@@ -78,6 +85,9 @@ final class GroupIndex {
     private final TimelineHashMap<String, Long> lastUsedMs;
     private final TimelineHashMap<String, PackedGroup> packed;
 
+    /** The partitions in which each queue exists, is being created, or is being deleted. */
+    private final TimelineHashMap<String, ShareGroupStatePartitionMetadataValue> queues;
+
     /**
      * @param waiters the members' long polls; a member is woken when its next heartbeat would return a new assignment
      */
@@ -99,6 +109,7 @@ final class GroupIndex {
         pendingNewOffsets = new TimelineHashSet<>(registry, 0);
         lastUsedMs = new TimelineHashMap<>(registry, 0);
         packed = new TimelineHashMap<>(registry, 0);
+        queues = new TimelineHashMap<>(registry, 0);
     }
 
     RecordCosts costs() {
@@ -120,7 +131,11 @@ final class GroupIndex {
 
     /** Whether the group exists unpacked, even if it only has offsets. */
     boolean exists(String groupId) {
-        return hasEpoch(groupId) || offsets.groups().contains(groupId);
+        return hasEpoch(groupId) || offsets.groups().contains(groupId) || queues.containsKey(groupId);
+    }
+
+    ShareGroupStatePartitionMetadataValue queuePartitions(String groupId) {
+        return Objects.requireNonNullElseGet(queues.get(groupId), ShareGroupStatePartitionMetadataValue::new);
     }
 
     /**
@@ -358,6 +373,30 @@ final class GroupIndex {
             } else {
                 members.remove(member.groupId(), member.memberId());
             }
+        } else {
+            replayQueue(key, value);
+        }
+    }
+
+    private void replayQueue(ApiMessage key, @Nullable Message value) {
+        if (key instanceof ShareGroupMetadataKey group) {
+            if (value instanceof ShareGroupMetadataValue queue) {
+                epochs.put(group.groupId(), queue.epoch());
+            } else {
+                epochs.remove(group.groupId());
+            }
+        } else if (key instanceof ShareGroupMemberMetadataKey member) {
+            if (value instanceof ShareGroupMemberMetadataValue worker) {
+                members.put(member.groupId(), member.memberId(), new Member("", worker.clientId()));
+            } else {
+                members.remove(member.groupId(), member.memberId());
+            }
+        } else if (key instanceof ShareGroupStatePartitionMetadataKey group) {
+            if (value instanceof ShareGroupStatePartitionMetadataValue partitions) {
+                queues.put(group.groupId(), partitions);
+            } else {
+                queues.remove(group.groupId());
+            }
         }
     }
 
@@ -492,6 +531,9 @@ final class GroupIndex {
     /** The member whose metadata the record holds; null for any other record. */
     static @Nullable MemberKey memberOf(CoordinatorRecord record) {
         if (record.key() instanceof ConsumerGroupMemberMetadataKey member) {
+            return of(member.groupId(), member.memberId());
+        }
+        if (record.key() instanceof ShareGroupMemberMetadataKey member) {
             return of(member.groupId(), member.memberId());
         }
         return record.key() instanceof StreamsGroupMemberMetadataKey member

@@ -16,7 +16,6 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
-import io.raftlog.metadata.v1.ResetNote;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
@@ -25,11 +24,14 @@ import io.raftlog.protocol.v1.Assignment;
 import io.raftlog.protocol.v1.GroupHeartbeatRequest;
 import io.raftlog.protocol.v1.GroupHeartbeatResponse;
 import io.raftlog.protocol.v1.GroupInfo;
+import io.raftlog.protocol.v1.QueueHeartbeatRequest;
+import io.raftlog.protocol.v1.QueueHeartbeatResponse;
 import io.raftlog.protocol.v1.Rebalance;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,10 +40,12 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -77,6 +81,7 @@ final class GroupOperations {
     private final GroupCapacity capacity;
     private final TopicNotes topics;
     private final CommitRules rules;
+    private final QueueOperations queues;
     private final GroupSettings settings;
     private final Time time;
     private final Supplier<MetadataImage> image;
@@ -103,6 +108,7 @@ final class GroupOperations {
         this.image = image;
         this.topics = new TopicNotes(index, image);
         this.rules = new CommitRules(index, image);
+        this.queues = new QueueOperations(library, index, topics, capacity, settings, time, image);
         this.settings = settings;
         this.time = time;
     }
@@ -117,6 +123,10 @@ final class GroupOperations {
 
     GroupCapacity capacity() {
         return capacity;
+    }
+
+    QueueOperations queues() {
+        return queues;
     }
 
     /**
@@ -165,6 +175,12 @@ final class GroupOperations {
         var member =
                 new MemberKey(groupId, ByteStrings.uuid(request.getMemberId()).toString());
         HeartbeatValidator.validatePattern(request.getSubscription().getPattern());
+        if (queues.isQueue(groupId)) {
+            throw new RequestException(
+                    ErrorCode.INVALID_REQUEST,
+                    "group \"" + groupId + "\" is a queue",
+                    "read it as a queue, or choose another group id");
+        }
         if (request.getMemberEpoch() == GroupCoordinator.JOIN_EPOCH) {
             capacity.requireRoomForMember(member);
             capacity.requireRoomForGroup(groupId);
@@ -201,6 +217,41 @@ final class GroupOperations {
                 ? new Trigger(RebalanceCause.REBALANCE_CAUSE_MEMBER_WITHOUT_PROGRESS, member.memberId())
                 : trigger(request, member);
         return topics.note(groupId, history.note(CoordinatorResults.withResponse(result, response.build()), trigger));
+    }
+
+    CoordinatorResult<QueueHeartbeatResponse, CoordinatorRecord> heartbeat(
+            QueueHeartbeatRequest request, Caller caller) {
+        String groupId = request.getQueue();
+        var member =
+                new MemberKey(groupId, ByteStrings.uuid(request.getMemberId()).toString());
+        boolean joins = request.getMemberEpoch() == GroupCoordinator.JOIN_EPOCH;
+        if (joins) {
+            queues.requireNoOtherGroup(groupId);
+            capacity.requireRoomForMember(member);
+        }
+        var context = new SdkRequestContext(ApiKeys.SHARE_GROUP_HEARTBEAT, caller.withClientId(request.getClientId()));
+        var heartbeat = new ShareGroupHeartbeatRequestData()
+                .setGroupId(groupId)
+                .setMemberId(member.memberId())
+                .setMemberEpoch(request.getMemberEpoch())
+                .setSubscribedTopicNames(
+                        request.getTopicsList().stream().distinct().toList());
+        var result = applyKafkaRequest(
+                groupId,
+                joins,
+                Trigger.ofHeartbeat(member.memberId(), request.getMemberEpoch()),
+                shard -> sessions.heartbeat(member, () -> guards.shareHeartbeat(context, heartbeat)));
+        Set<PartitionId> assigned = new HashSet<>();
+        Stream.ofNullable(result.response().assignment())
+                .flatMap(assignment -> assignment.topicPartitions().stream())
+                .forEach(topic -> GroupIndex.add(topic.topicId(), topic.partitions(), assigned));
+        return CoordinatorResults.withResponse(
+                result,
+                QueueHeartbeatResponse.newBuilder()
+                        .setMemberEpoch(result.response().memberEpoch())
+                        .setHeartbeatIntervalMs(overrides.sdkHeartbeatIntervalMs(groupId))
+                        .setAssignment(Assignment.newBuilder().addAllTopics(Assignments.byTopic(assigned, image.get())))
+                        .build());
     }
 
     /**
@@ -419,8 +470,12 @@ final class GroupOperations {
             requireNoMembers(groupId);
             return new CoordinatorResult<>(List.of(), Map.of());
         }
-        ResetNote note = ResetNotes.note(time.milliseconds(), previous);
-        return move(groupId, targets, GroupNote.record(ResetNotes.key(groupId), note));
+        return move(groupId, targets, resetNote(groupId, previous));
+    }
+
+    /** The record by which a reset can be undone. */
+    CoordinatorRecord resetNote(String groupId, List<Offset> previous) {
+        return GroupNote.record(ResetNotes.key(groupId), ResetNotes.note(time.milliseconds(), previous));
     }
 
     private static List<Long> offsetsIn(List<Offset> offsets) {
@@ -439,13 +494,18 @@ final class GroupOperations {
     }
 
     CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> undo(String groupId, PastReset reset) {
+        return move(groupId, reset.previous(), undoNote(groupId, reset));
+    }
+
+    /** The record that marks a reset as undone. Throws unless it is the most recent one. */
+    CoordinatorRecord undoNote(String groupId, PastReset reset) {
         if (lastReset(groupId).atMs() != reset.atMs()) {
             throw new RequestException(new Refusal(
                     ErrorCode.NOTHING_TO_UNDO,
                     "group \"" + groupId + "\" was reset again meanwhile",
                     "repeat the dry run"));
         }
-        return move(groupId, reset.previous(), GroupNote.tombstone(ResetNotes.key(groupId)));
+        return GroupNote.tombstone(ResetNotes.key(groupId));
     }
 
     private CoordinatorResult<Map<PartitionId, Refusal>, CoordinatorRecord> move(

@@ -62,7 +62,7 @@ final class GroupOverrides {
      */
     private void update(String groupId, Map<String, String> groupConfigs) {
         try {
-            library.updateGroupConfig(groupId, properties(groupConfigs));
+            library.updateGroupConfig(groupId, properties(GroupSettings.forLibrary(groupConfigs)));
         } catch (RuntimeException e) {
             LOG.warn(
                     "ignoring the invalid settings of group \"{}\": {}",

@@ -5,6 +5,7 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.v1.NoteKey;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -16,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.TransactionResult;
@@ -207,13 +209,14 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
      * next coordinator does the same check when it starts.
      */
     private void deleteOrphans() {
-        timer.schedule(
-                "clear-orphans",
-                0,
-                TimeUnit.MILLISECONDS,
-                true,
-                CLEANUP_RETRY_BACKOFF_MS,
-                () -> orphans.clear(pendingKeys()));
+        timer.schedule("clear-orphans", 0, TimeUnit.MILLISECONDS, true, CLEANUP_RETRY_BACKOFF_MS, () -> {
+            var result = orphans.clear(pendingKeys());
+            Set<Uuid> deleted =
+                    topics.deletedTopics().stream().map(TopicsImage::uuid).collect(Collectors.toSet());
+            List<CoordinatorRecord> records = new ArrayList<>(result.records());
+            records.addAll(library.maybeCleanupShareGroupState(deleted).records());
+            return CoordinatorResults.withRecords(result, records);
+        });
     }
 
     @Override

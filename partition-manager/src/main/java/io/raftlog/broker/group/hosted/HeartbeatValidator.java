@@ -16,6 +16,7 @@ import org.apache.kafka.common.errors.StreamsInvalidTopologyException;
 import org.apache.kafka.common.errors.UnsupportedAssignorException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.CopartitionGroup;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.KeyValue;
@@ -75,6 +76,18 @@ final class HeartbeatValidator {
                     + " is not supported: choose one of " + String.join(", ", assignors));
         }
         validatePattern(request.subscribedTopicRegex());
+    }
+
+    static void validate(ShareGroupHeartbeatRequestData request) {
+        requireNotBlank(request.memberId(), "member id");
+        requireNotBlank(request.groupId(), "group id");
+        requireNotBlank(request.rackId(), "rack id");
+        require(request.memberEpoch() >= -1, "the member epoch must be -1 or more");
+        require(
+                request.memberEpoch() != JOIN_GROUP_MEMBER_EPOCH
+                        || (request.subscribedTopicNames() != null
+                                && !request.subscribedTopicNames().isEmpty()),
+                "a joining member must subscribe to topics");
     }
 
     /** Refuses a pattern that would cost too much when the Kafka library compiles it. */

@@ -9,6 +9,7 @@ import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.MemberEpoch;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.group.GroupOffsets.PastReset;
+import io.raftlog.broker.group.QueueCalls;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.runtime.BudgetPressure;
 import io.raftlog.broker.runtime.KeyedExecutor;
@@ -22,16 +23,22 @@ import io.raftlog.common.Futures;
 import io.raftlog.metadata.GroupLog;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataLeadership;
+import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.GroupHeartbeatRequest;
 import io.raftlog.protocol.v1.GroupHeartbeatResponse;
 import io.raftlog.protocol.v1.GroupInfo;
 import io.raftlog.protocol.v1.ListedGroup;
+import io.raftlog.protocol.v1.QueueHeartbeatRequest;
+import io.raftlog.protocol.v1.QueueHeartbeatResponse;
+import io.raftlog.protocol.v1.QueueStatus;
 import io.raftlog.protocol.v1.Rebalance;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,6 +55,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
@@ -84,6 +92,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     private final AtomicInteger inFlight = new AtomicInteger();
     private final AtomicInteger queuedScans = new AtomicInteger();
     private final KeyedExecutor scans;
+    private final HostedQueues queues;
     private volatile Usage usage = Usage.NONE;
 
     HostedGroups(
@@ -101,6 +110,7 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
         this.lifecycle = new CoordinatorLifecycle(settings, authorizer, images, threads, lifecycleExecutor, timer);
         this.callbacks = callbacks;
         this.scans = new KeyedExecutor(callbacks);
+        this.queues = new HostedQueues(this, callbacks);
         this.onClose = onClose;
     }
 
@@ -139,6 +149,15 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     @Override
     public void ended() {
         lifecycle.ended();
+    }
+
+    /** Gives the coordinator its way to the partitions' leaders. Requests about queues wait until then. */
+    public void connect(QueueCalls leaders) {
+        queues.connect(leaders);
+    }
+
+    HostedQueues queues() {
+        return queues;
     }
 
     /** See {@link Authorizer#owner}. */
@@ -204,6 +223,63 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
                 });
     }
 
+    @Override
+    public CompletableFuture<QueueHeartbeatResponse> heartbeat(QueueHeartbeatRequest request, Caller caller) {
+        String groupId = request.getQueue();
+        return write(groupId, "queue-heartbeat", operations -> {
+                    operations.capacity().claim(groupId, owner(caller));
+                    return operations.heartbeat(request, caller);
+                })
+                .thenCompose(response -> request.getMemberEpoch() == LEAVE_EPOCH
+                        ? CompletableFuture.completedFuture(response)
+                        : translate(groupId, () -> true, queues.afterHeartbeat(groupId, request.getStart()))
+                                .thenApply(waits -> waits
+                                        ? response.toBuilder()
+                                                .setHeartbeatIntervalMs(HostedQueues.WAITING_HEARTBEAT_MS)
+                                                .build()
+                                        : response));
+    }
+
+    @Override
+    public CompletableFuture<Map<PartitionId, QueueStatus>> queue(String groupId) {
+        return translate(groupId, () -> false, queues.describe(groupId, partition -> true));
+    }
+
+    @Override
+    public CompletableFuture<Map<PartitionId, Refusal>> copyQueue(String groupId, List<Offset> offsets, String owner) {
+        return translate(
+                groupId,
+                () -> true,
+                queues.reset(groupId, offsets, /* copied= */ true, owner, operations -> List.of()));
+    }
+
+    /** The start offsets of a queue. Fails unless all its partitions respond, because a missing one would look unread. */
+    private CompletableFuture<GroupOffsets> startOffsets(String groupId) {
+        return queue(groupId).thenApply(statuses -> {
+            Map<PartitionId, Offset> offsets = new HashMap<>();
+            statuses.forEach((partition, status) -> images.latest()
+                    .topic(partition.topicId())
+                    .ifPresent(topic -> {
+                        if (status.hasError()) {
+                            throw new RequestException(
+                                    ErrorCode.READ_UNAVAILABLE,
+                                    status.getError().getMessage(),
+                                    "try again shortly");
+                        }
+                        int epoch = status.getCopied() ? Offset.COPIED : -1;
+                        offsets.put(partition, new Offset(partition, topic.name(), status.getStartOffset(), epoch, ""));
+                    }));
+            return new GroupOffsets(offsets, Map.of());
+        });
+    }
+
+    /** Chooses the operation by the kind of the group. */
+    private <T> CompletableFuture<T> byKind(
+            String groupId, Supplier<CompletableFuture<T>> ofQueue, Supplier<CompletableFuture<T>> ofOthers) {
+        return translate(groupId, () -> false, queues.isQueue(groupId))
+                .thenCompose(isQueue -> isQueue ? ofQueue.get() : ofOthers.get());
+    }
+
     /** Records the end of a rebalance in the history. If that fails, the next heartbeat retries it. */
     void settle(String groupId) {
         CoordinatorEpoch epoch = lifecycle.epoch();
@@ -259,7 +335,10 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     public CompletableFuture<GroupOffsets> offsets(String groupId, Optional<MemberEpoch> member) {
         return translate(groupId, () -> false, confirmLeadership())
                 .thenCompose(confirmed ->
-                        read(groupId, "offsets", (operations, end) -> operations.offsets(groupId, member, end)));
+                        read(groupId, "offsets", (operations, end) -> operations.offsets(groupId, member, end)))
+                .thenCompose(found -> member.isEmpty() && found.offsets().isEmpty()
+                        ? byKind(groupId, () -> startOffsets(groupId), () -> CompletableFuture.completedFuture(found))
+                        : CompletableFuture.completedFuture(found));
     }
 
     @Override
@@ -307,6 +386,32 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     @Override
     public CompletableFuture<Map<PartitionId, Refusal>> reset(
             String groupId, List<Offset> offsets, List<Offset> expected, Caller caller) {
+        return byKind(
+                groupId,
+                () -> resetQueue(groupId, offsets, owner(caller)),
+                () -> resetGroup(groupId, offsets, expected, caller));
+    }
+
+    private CompletableFuture<Map<PartitionId, Refusal>> resetQueue(
+            String groupId, List<Offset> offsets, String owner) {
+        return startOffsets(groupId).thenCompose(before -> {
+            List<Offset> previous = offsets.stream()
+                    .flatMap(offset -> Stream.ofNullable(before.offsets().get(offset.partition())))
+                    .toList();
+            return translate(
+                    groupId,
+                    () -> true,
+                    queues.reset(
+                            groupId,
+                            offsets,
+                            /* copied= */ false,
+                            owner,
+                            operations -> List.of(operations.resetNote(groupId, previous))));
+        });
+    }
+
+    private CompletableFuture<Map<PartitionId, Refusal>> resetGroup(
+            String groupId, List<Offset> offsets, List<Offset> expected, Caller caller) {
         return write(groupId, "reset", operations -> {
             operations.requireCommitted(groupId, expected);
             operations.capacity().claim(groupId, owner(caller));
@@ -321,14 +426,30 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
 
     @Override
     public CompletableFuture<Map<PartitionId, Refusal>> undo(String groupId, PastReset reset, List<Offset> expected) {
-        return write(groupId, "undo", operations -> {
-            operations.requireCommitted(groupId, expected);
-            return operations.undo(groupId, reset);
-        });
+        return byKind(
+                groupId,
+                () -> translate(
+                        groupId,
+                        () -> true,
+                        queues.reset(
+                                groupId,
+                                reset.previous(),
+                                /* copied= */ false,
+                                UserShare.NO_OWNER,
+                                operations -> List.of(operations.undoNote(groupId, reset)))),
+                () -> write(groupId, "undo", operations -> {
+                    operations.requireCommitted(groupId, expected);
+                    return operations.undo(groupId, reset);
+                }));
     }
 
     @Override
     public CompletableFuture<Void> delete(String groupId) {
+        return byKind(
+                groupId, () -> translate(groupId, () -> true, queues.delete(groupId)), () -> deleteGroup(groupId));
+    }
+
+    private CompletableFuture<Void> deleteGroup(String groupId) {
         var applied = new AtomicBoolean();
         return translate(
                 groupId,

@@ -9,8 +9,12 @@ import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.QueueStart;
+import io.raftlog.protocol.v1.QueueStatus;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,6 +44,7 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
@@ -63,6 +68,9 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
@@ -83,6 +91,7 @@ import org.apache.kafka.common.requests.OffsetDeleteResponse;
 import org.apache.kafka.common.requests.OffsetFetchRequest;
 import org.apache.kafka.common.requests.OffsetFetchResponse;
 import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.requests.ShareGroupDescribeRequest;
 import org.apache.kafka.common.requests.StreamsGroupDescribeRequest;
 import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
 import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
@@ -316,6 +325,68 @@ public final class KafkaGroups {
                 });
     }
 
+    public CompletableFuture<ShareGroupHeartbeatResponseData> shareHeartbeat(
+            RequestContext context, ShareGroupHeartbeatRequestData request) {
+        QueueStart latest = QueueStart.newBuilder().setLatest(true).build();
+        return memberHeartbeat(
+                        context,
+                        request.groupId(),
+                        request.memberId(),
+                        request.memberEpoch(),
+                        () -> HeartbeatValidator.validate(request),
+                        capacity -> {},
+                        guards -> guards.shareHeartbeat(context, request))
+                .thenCompose(response -> request.memberEpoch() < 0
+                        ? CompletableFuture.completedFuture(response)
+                        : groups.queues()
+                                .afterHeartbeat(request.groupId(), latest)
+                                .thenApply(waits -> waits
+                                        ? response.setHeartbeatIntervalMs(HostedQueues.WAITING_HEARTBEAT_MS)
+                                        : response))
+                .exceptionally(failure -> {
+                    ApiError error = apiError(failure);
+                    return new ShareGroupHeartbeatResponseData()
+                            .setErrorCode(error.error().code())
+                            .setErrorMessage(error.message());
+                });
+    }
+
+    /**
+     * Asks the leaders about a queue. Like the next two methods, it fails with one of Kafka's exceptions.
+     *
+     * @see GroupCoordinator#queue
+     */
+    public CompletableFuture<Map<PartitionId, QueueStatus>> describeQueue(
+            String groupId, Predicate<PartitionId> selected) {
+        return translated(groups.confirmLeadership()
+                .thenCompose(confirmed -> groups.queues().describe(groupId, selected)));
+    }
+
+    /** Sets the start offsets of a queue, and completes with the partitions that have failed. */
+    public CompletableFuture<Map<PartitionId, Refusal>> resetQueue(
+            RequestContext context, String groupId, List<Offset> offsets) {
+        return translated(withGroupId(
+                groupId,
+                () -> groups.queues()
+                        .reset(
+                                groupId,
+                                offsets,
+                                /* copied= */ false,
+                                groups.owner(callerOf(context)),
+                                operations -> List.of())));
+    }
+
+    /** Deletes a queue in these topics, and completes with the ids of those that it was in. */
+    public CompletableFuture<Set<UUID>> deleteQueue(String groupId, Set<String> topics) {
+        return translated(withGroupId(groupId, () -> groups.queues().deleteTopics(groupId, topics)));
+    }
+
+    private static <T> CompletableFuture<T> translated(CompletableFuture<T> result) {
+        return result.exceptionally(failure -> {
+            throw apiError(failure).exception();
+        });
+    }
+
     /** The topics of the topology in a heartbeat; none if it has no topology. */
     public static Stream<String> topics(StreamsGroupHeartbeatRequestData request) {
         return Stream.ofNullable(request.topology())
@@ -337,11 +408,6 @@ public final class KafkaGroups {
             return CompletableFuture.failedFuture(invalid);
         }
         boolean joins = memberEpoch == 0;
-        RebalanceCause cause = joins
-                ? RebalanceCause.REBALANCE_CAUSE_MEMBER_JOINED
-                : memberEpoch < 0
-                        ? RebalanceCause.REBALANCE_CAUSE_MEMBER_LEFT
-                        : RebalanceCause.REBALANCE_CAUSE_SUBSCRIPTION_CHANGED;
         var changed = new AtomicBoolean();
         return submit("member-heartbeat", context, groupId, operations -> {
                     if (joins) {
@@ -351,7 +417,7 @@ public final class KafkaGroups {
                     var result = operations.applyKafkaRequest(
                             groupId,
                             joins,
-                            new Trigger(cause, memberId),
+                            Trigger.ofHeartbeat(memberId, memberEpoch),
                             library -> heartbeat.apply(operations.guards()));
                     changed.set(!result.records().isEmpty());
                     return result;
@@ -629,6 +695,14 @@ public final class KafkaGroups {
                 StreamsGroupDescribeRequest::getErrorDescribedGroupList);
     }
 
+    public CompletableFuture<List<ShareGroupDescribeResponseData.DescribedGroup>> describeShareGroups(
+            List<String> groupIds) {
+        return describe(
+                groupIds,
+                (library, valid) -> library.shareGroupDescribe(valid, Long.MAX_VALUE),
+                ShareGroupDescribeRequest::getErrorDescribedGroupList);
+    }
+
     private <T> CompletableFuture<List<T>> describe(
             List<String> groupIds,
             BiFunction<GroupCoordinatorShard, List<String>, List<T>> describe,
@@ -644,8 +718,26 @@ public final class KafkaGroups {
     public CompletableFuture<DeleteGroupsResponseData> delete(List<String> groupIds) {
         // Remove duplicate ids, because the tombstones of a group cannot be replayed twice.
         List<String> distinct = groupIds.stream().distinct().toList();
-        return groups.submit(epoch -> epoch.write(
-                        "delete", operations -> operations.capacity().idle().delete(distinct)))
+        List<String> queues = new ArrayList<>();
+        return groups.submit(epoch -> epoch.write("delete", operations -> {
+                    distinct.stream().filter(operations.queues()::isQueue).forEach(queues::add);
+                    return operations
+                            .capacity()
+                            .idle()
+                            .delete(distinct.stream()
+                                    .filter(id -> !operations.queues().isQueue(id))
+                                    .toList());
+                }))
+                .thenCompose(deleted -> Futures.inBatches(
+                                queues,
+                                1,
+                                id -> groups.queues()
+                                        .delete(id)
+                                        .handle((done, failure) -> deleted.add(new DeletableGroupResult()
+                                                .setGroupId(id)
+                                                .setErrorCode(
+                                                        (failure == null ? Errors.NONE : error(failure)).code()))))
+                        .thenApply(done -> deleted))
                 .exceptionally(failure -> DeleteGroupsRequest.getErrorResultCollection(distinct, error(failure)))
                 .thenApply(deleted -> new DeleteGroupsResponseData().setResults(deleted));
     }
@@ -749,7 +841,9 @@ public final class KafkaGroups {
         if (cause instanceof RequestException refused) {
             // After COORDINATOR_LOAD_IN_PROGRESS, clients back off and retry, and keep their connection.
             return new ApiError(
-                    refused.code() == ErrorCode.BUSY ? Errors.COORDINATOR_LOAD_IN_PROGRESS : Errors.POLICY_VIOLATION,
+                    refused.code() == ErrorCode.BUSY || refused.code() == ErrorCode.TIMED_OUT
+                            ? Errors.COORDINATOR_LOAD_IN_PROGRESS
+                            : Errors.POLICY_VIOLATION,
                     refused.refusal().message() + "; " + refused.refusal().hint());
         }
         if (cause instanceof RejectedExecutionException) {

@@ -20,6 +20,7 @@ import org.apache.kafka.coordinator.group.classic.ClassicGroupMember;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.Subtopology;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.TopicInfo;
 import org.apache.kafka.coordinator.group.modern.consumer.ConsumerGroup;
+import org.apache.kafka.coordinator.group.modern.share.ShareGroup;
 import org.apache.kafka.coordinator.group.streams.StreamsGroup;
 import org.apache.kafka.coordinator.group.streams.StreamsTopology;
 import org.jspecify.annotations.Nullable;
@@ -70,11 +71,15 @@ final class LibraryGroups {
         return exists(groupId) ? groups.group(groupId) : null;
     }
 
-    /** The state of a consumer group or a streams group at an offset of the group log. */
+    boolean isQueue(String groupId) {
+        return find(groupId) instanceof ShareGroup;
+    }
+
+    /** The state of a consumer group, a streams group or a queue at an offset of the group log. */
     Optional<String> stateOfModernGroup(String groupId, long committed) {
         try {
             Group group = groups.group(groupId, committed);
-            return group instanceof ConsumerGroup || group instanceof StreamsGroup
+            return group instanceof ConsumerGroup || group instanceof StreamsGroup || group instanceof ShareGroup
                     ? Optional.of(group.stateAsString(committed))
                     : Optional.empty();
         } catch (GroupIdNotFoundException absent) {

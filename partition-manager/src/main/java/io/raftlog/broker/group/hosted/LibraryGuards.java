@@ -20,6 +20,8 @@ import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.types.SchemaException;
@@ -212,6 +214,13 @@ final class LibraryGuards {
             }
             throw first;
         }
+    }
+
+    CoordinatorResult<ShareGroupHeartbeatResponseData, CoordinatorRecord> shareHeartbeat(
+            AuthorizableRequestContext context, ShareGroupHeartbeatRequestData request) {
+        joins += request.memberEpoch() == 0 ? 1 : 0;
+        var result = library.shareGroupHeartbeat(context, request);
+        return CoordinatorResults.withResponse(result, result.response().getKey());
     }
 
     /** The topics of a streams group's topology; none if there is no such group. */

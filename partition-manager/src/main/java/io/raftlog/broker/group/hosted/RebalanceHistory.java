@@ -26,6 +26,8 @@ import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmen
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMemberValue;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMetadataKey;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMetadataValue;
+import org.apache.kafka.coordinator.group.generated.ShareGroupMetadataKey;
+import org.apache.kafka.coordinator.group.generated.ShareGroupMetadataValue;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataKey;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMetadataValue;
 
@@ -53,6 +55,16 @@ final class RebalanceHistory {
     /** The cause and member to record if an operation starts a rebalance. */
     record Trigger(RebalanceCause cause, String memberId) {
         static final Trigger TOPICS = new Trigger(RebalanceCause.REBALANCE_CAUSE_TOPICS_CHANGED, "");
+
+        static Trigger ofHeartbeat(String memberId, int memberEpoch) {
+            return new Trigger(
+                    memberEpoch == 0
+                            ? RebalanceCause.REBALANCE_CAUSE_MEMBER_JOINED
+                            : memberEpoch < 0
+                                    ? RebalanceCause.REBALANCE_CAUSE_MEMBER_LEFT
+                                    : RebalanceCause.REBALANCE_CAUSE_SUBSCRIPTION_CHANGED,
+                    memberId);
+        }
     }
 
     private final GroupIndex index;
@@ -77,6 +89,9 @@ final class RebalanceHistory {
                 noteIfNew(group.groupId(), epoch, trigger, result.records(), notes);
             } else if (record.key() instanceof StreamsGroupMetadataKey group) {
                 int epoch = ((StreamsGroupMetadataValue) record.value().message()).epoch();
+                noteIfNew(group.groupId(), epoch, trigger, result.records(), notes);
+            } else if (record.key() instanceof ShareGroupMetadataKey group) {
+                int epoch = ((ShareGroupMetadataValue) record.value().message()).epoch();
                 noteIfNew(group.groupId(), epoch, trigger, result.records(), notes);
             } else if (record.key() instanceof ConsumerGroupTargetAssignmentMemberKey member) {
                 Set<PartitionId> target = GroupIndex.targetIn((ConsumerGroupTargetAssignmentMemberValue)

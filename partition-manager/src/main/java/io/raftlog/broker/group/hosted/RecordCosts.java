@@ -15,6 +15,7 @@ import org.apache.kafka.coordinator.group.generated.ConsumerGroupRegularExpressi
 import org.apache.kafka.coordinator.group.generated.GroupMetadataValue;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
+import org.apache.kafka.coordinator.group.generated.ShareGroupMemberMetadataValue;
 import org.apache.kafka.coordinator.group.generated.StreamsGroupMemberMetadataValue;
 import org.apache.kafka.timeline.SnapshotRegistry;
 import org.apache.kafka.timeline.TimelineHashMap;
@@ -160,6 +161,10 @@ final class RecordCosts {
         long valueBytes = size(value, record.value().version());
         long bytes = RECORD_BYTES + COPIES * (keyBytes(record) + valueBytes);
         if (value instanceof ConsumerGroupMemberMetadataValue member) {
+            return bytes
+                    + MEMBER_BYTES
+                    + (long) TOPIC_BYTES * member.subscribedTopicNames().size();
+        } else if (value instanceof ShareGroupMemberMetadataValue member) {
             return bytes
                     + MEMBER_BYTES
                     + (long) TOPIC_BYTES * member.subscribedTopicNames().size();

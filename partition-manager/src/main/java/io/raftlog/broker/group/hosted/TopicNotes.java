@@ -17,6 +17,7 @@ import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.group.generated.ConsumerGroupTargetAssignmentMemberValue;
 import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
+import org.apache.kafka.coordinator.group.generated.ShareGroupStatePartitionMetadataValue;
 
 /**
  * Records how many partitions a topic had when a group began to read it. If a partition is added later, the group reads
@@ -37,6 +38,8 @@ record TopicNotes(GroupIndex index, Supplier<MetadataImage> image) {
             }
             if (record.value().message() instanceof ConsumerGroupTargetAssignmentMemberValue target) {
                 target.topicPartitions().forEach(topic -> topics.add(topic.topicId()));
+            } else if (record.value().message() instanceof ShareGroupStatePartitionMetadataValue queue) {
+                queue.initializingTopics().forEach(topic -> topics.add(topic.topicId()));
             } else if (record.value().message() instanceof OffsetCommitValue offset) {
                 topics.add(offset.topicId());
             }

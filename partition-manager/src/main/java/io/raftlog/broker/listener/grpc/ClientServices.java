@@ -15,6 +15,7 @@ public record ClientServices(Api api, Handlers handlers, int maxBytesPerStream) 
         BrokerService.bind(endpoints, handlers, maxBytesPerStream);
         ClusterService.bind(endpoints, handlers);
         GroupService.bind(endpoints, handlers.groups(), handlers.configs());
+        QueueService.bind(endpoints, handlers.groups(), handlers.queues());
         TransactionService.bind(endpoints, handlers.transactions());
         SecurityService.bind(endpoints, handlers.security(), handlers.securityStatus());
         return endpoints;

@@ -28,6 +28,7 @@ import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.QueuesGrpc;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +59,8 @@ final class GrpcEndpoints {
     private static final String ERROR_FIELD = "error";
     private static final Set<String> DATA_METHODS = Set.of(
             BrokerGrpc.getProduceMethod().getFullMethodName(),
-            BrokerGrpc.getFetchMethod().getFullMethodName());
+            BrokerGrpc.getFetchMethod().getFullMethodName(),
+            QueuesGrpc.getAcquireRecordsMethod().getFullMethodName());
 
     /**
      * For each message type, the fields to search for an error: its own error field, then the repeated fields whose

@@ -13,16 +13,7 @@ import org.apache.kafka.common.requests.RequestContext;
 /** Responds to requests for features that raftlog lacks, like a Kafka broker on which they are disabled. */
 final class AbsentFeatures {
 
-    static final List<ApiKeys> SHARE_GROUPS = List.of(
-            ApiKeys.SHARE_GROUP_HEARTBEAT,
-            ApiKeys.SHARE_GROUP_DESCRIBE,
-            ApiKeys.SHARE_FETCH,
-            ApiKeys.SHARE_ACKNOWLEDGE,
-            ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
-            ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
-            ApiKeys.DELETE_SHARE_GROUP_OFFSETS);
-
-    /** In Kafka these need ClusterAction, also if share groups are disabled. No user has that here. */
+    /** In Kafka these need ClusterAction, which allows nothing here. */
     static final List<ApiKeys> SHARE_GROUP_STATE = List.of(
             ApiKeys.INITIALIZE_SHARE_GROUP_STATE,
             ApiKeys.READ_SHARE_GROUP_STATE,
@@ -58,12 +49,6 @@ final class AbsentFeatures {
                 (context, request) -> CompletableFuture.completedFuture(new ExpireDelegationTokenResponseData()
                         .setErrorCode(noTokens(context).code())
                         .setExpiryTimestampMs(-1)));
-        // Advertise the share group APIs, although they always fail, because tools guess a cluster's version from its
-        // API keys. Kafka also advertises them when share groups are disabled.
-        apis.refuse(
-                Errors.UNSUPPORTED_VERSION,
-                "this version of raftlog has no share groups",
-                SHARE_GROUPS.toArray(ApiKeys[]::new));
         apis.refuse(
                 Errors.CLUSTER_AUTHORIZATION_FAILED,
                 "only Kafka's brokers send this request",

@@ -9,11 +9,14 @@ import java.time.Duration;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.requests.ShareFetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,7 +61,7 @@ final class ConnectionThrottle {
             return false;
         }
         ApiKeys key = context.header.apiKey();
-        if ((key != ApiKeys.PRODUCE && key != ApiKeys.FETCH) || quotas.isEmpty()) {
+        if (!carriesRecords(key) || quotas.isEmpty()) {
             return true;
         }
         Caller caller = KafkaGroups.callerOf(context);
@@ -74,8 +77,14 @@ final class ConnectionThrottle {
             fetch.data()
                     .setMaxBytes(Math.min(fetch.maxBytes(), maxBytes))
                     .setMinBytes(Math.min(fetch.minBytes(), maxBytes));
+        } else if (request != null && request.body().data() instanceof ShareFetchRequestData fetch) {
+            fetch.setMaxBytes(quotas.maxFetchBytes(caller, fetch.maxBytes()));
         }
         return true;
+    }
+
+    static boolean carriesRecords(ApiKeys key) {
+        return key == ApiKeys.PRODUCE || key == ApiKeys.FETCH || key == ApiKeys.SHARE_FETCH;
     }
 
     /** Charges the records of a fetch response, and sets {@code throttle_time_ms}. */
@@ -91,10 +100,21 @@ final class ConnectionThrottle {
                     .flatMap(topic -> topic.partitions().stream())
                     .mapToLong(FetchResponse::recordsSize)
                     .sum();
-            Caller caller = KafkaGroups.callerOf(context);
-            pause(consume, caller, consume.charge(caller, bytes));
-            fetched.setThrottleTimeMs((int) delay.toMillis());
+            fetched.setThrottleTimeMs(chargeFetch(context, bytes));
+        } else if (response instanceof ShareFetchResponseData fetched) {
+            long bytes = fetched.responses().stream()
+                    .flatMap(topic -> topic.partitions().stream())
+                    .mapToLong(ShareFetchResponse::recordsSize)
+                    .sum();
+            fetched.setThrottleTimeMs(chargeFetch(context, bytes));
         }
+    }
+
+    /** Returns the throttle time in milliseconds. */
+    private int chargeFetch(RequestContext context, long bytes) {
+        Caller caller = KafkaGroups.callerOf(context);
+        pause(consume, caller, consume.charge(caller, bytes));
+        return (int) delay.toMillis();
     }
 
     private void pause(Pacer pacer, Caller caller, Duration duration) {

@@ -12,6 +12,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 import org.apache.kafka.server.common.GroupVersion;
 import org.apache.kafka.server.common.MetadataVersion;
+import org.apache.kafka.server.common.ShareVersion;
 import org.apache.kafka.server.common.StreamsVersion;
 import org.apache.kafka.server.common.TransactionVersion;
 
@@ -25,10 +26,16 @@ import org.apache.kafka.server.common.TransactionVersion;
  */
 record Features(int clusterLevel) {
     private static final Map<String, Short> SUPPORTED = new TreeMap<>(Map.of(
-            MetadataVersion.FEATURE_NAME, MetadataVersion.IBP_4_3_IV0.featureLevel(),
-            GroupVersion.FEATURE_NAME, GroupVersion.GV_1.featureLevel(),
-            StreamsVersion.FEATURE_NAME, StreamsVersion.SV_1.featureLevel(),
-            TransactionVersion.FEATURE_NAME, TransactionVersion.TV_2.featureLevel()));
+            MetadataVersion.FEATURE_NAME,
+            MetadataVersion.IBP_4_3_IV0.featureLevel(),
+            GroupVersion.FEATURE_NAME,
+            GroupVersion.GV_1.featureLevel(),
+            ShareVersion.FEATURE_NAME,
+            ShareVersion.SV_1.featureLevel(),
+            StreamsVersion.FEATURE_NAME,
+            StreamsVersion.SV_1.featureLevel(),
+            TransactionVersion.FEATURE_NAME,
+            TransactionVersion.TV_2.featureLevel()));
 
     ApiVersionsResponseData addTo(ApiVersionsResponseData response) {
         SUPPORTED.forEach((name, level) -> response.supportedFeatures()

@@ -22,6 +22,7 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroupMember;
 import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.TopicInfo;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -33,6 +34,7 @@ import org.apache.kafka.common.requests.DescribeGroupsRequest;
 import org.apache.kafka.common.requests.DescribeGroupsResponse;
 import org.apache.kafka.common.requests.ListGroupsRequest;
 import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.requests.ShareGroupDescribeRequest;
 import org.apache.kafka.common.requests.StreamsGroupDescribeRequest;
 import org.apache.kafka.common.utils.Utils;
 
@@ -58,6 +60,7 @@ final class GroupListRequests {
         apis.serve(ApiKeys.DESCRIBE_GROUPS, this::classicGroups);
         apis.serve(ApiKeys.CONSUMER_GROUP_DESCRIBE, this::consumerGroups);
         apis.serve(ApiKeys.STREAMS_GROUP_DESCRIBE, this::streamsGroups);
+        apis.serve(ApiKeys.SHARE_GROUP_DESCRIBE, this::shareGroups);
     }
 
     private CompletableFuture<ListGroupsResponseData> list(RequestContext context, ListGroupsRequest request) {
@@ -200,6 +203,41 @@ final class GroupListRequests {
                         },
                         refuse)
                 .thenApply(new ConsumerGroupDescribeResponseData()::setGroups);
+    }
+
+    private CompletableFuture<ShareGroupDescribeResponseData> shareGroups(
+            RequestContext context, ShareGroupDescribeRequest request) {
+        RequestAccess access = backend.access(context);
+        BiFunction<String, ApiError, ShareGroupDescribeResponseData.DescribedGroup> refuse =
+                (id, error) -> new ShareGroupDescribeResponseData.DescribedGroup()
+                        .setGroupId(id)
+                        .setErrorCode(error.error().code())
+                        .setErrorMessage(error.message());
+        return describe(
+                        request.data().groupIds(),
+                        access,
+                        groups::describeShareGroups,
+                        group -> {
+                            ApiError hidden = checkTopics(
+                                    access,
+                                    group.members().stream()
+                                            .flatMap(member -> member.assignment().topicPartitions().stream())
+                                            .map(ShareGroupDescribeResponseData.TopicPartitions::topicName));
+                            group.members()
+                                    .forEach(member ->
+                                            member.setSubscribedTopicNames(member.subscribedTopicNames().stream()
+                                                    .filter(access::sees)
+                                                    .toList()));
+                            return hidden.isFailure()
+                                    ? refuse.apply(group.groupId(), hidden)
+                                    : group.setAuthorizedOperations(operations(
+                                            access,
+                                            request.data().includeAuthorizedOperations(),
+                                            group.groupId(),
+                                            group.errorCode()));
+                        },
+                        refuse)
+                .thenApply(new ShareGroupDescribeResponseData()::setGroups);
     }
 
     private CompletableFuture<StreamsGroupDescribeResponseData> streamsGroups(

@@ -174,7 +174,7 @@ final class GroupRequests {
                 new Coordinator().setKey(key).setNodeId(-1).setHost("").setPort(-1);
         if (type != CoordinatorType.GROUP.id() && type != CoordinatorType.TRANSACTION.id()) {
             return response.setErrorCode(Errors.INVALID_REQUEST.code())
-                    .setErrorMessage("this version of raftlog has no share groups");
+                    .setErrorMessage("only Kafka's brokers look for the coordinator of a share partition");
         }
         ApiError denied = access.explain(
                 type == CoordinatorType.GROUP.id() ? DESCRIBE.group(key) : DESCRIBE.transactionalId(key));

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -38,6 +39,7 @@ final class KafkaApis {
     private final Api api;
     private final KeyedExecutor bulk;
     private final IntSupplier clusterLevel;
+    private Consumer<String> onDisconnect = connectionId -> {};
 
     /** @param clusterLevel the cluster level in this node's copy of the metadata */
     KafkaApis(Api api, IntSupplier clusterLevel) {
@@ -95,6 +97,15 @@ final class KafkaApis {
                     (context, request) -> CompletableFuture.completedFuture(
                             request.getErrorResponse(error.exception(message)).data()));
         }
+    }
+
+    /** Sets what runs with the id of a connection, once it is closed and its requests have ended. */
+    void onDisconnect(Consumer<String> action) {
+        onDisconnect = action;
+    }
+
+    void disconnected(String connectionId) {
+        onDisconnect.accept(connectionId);
     }
 
     ClientQuotas quotas() {

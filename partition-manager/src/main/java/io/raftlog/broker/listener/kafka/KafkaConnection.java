@@ -12,6 +12,7 @@ import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.SlotPool.Slot;
+import io.raftlog.common.Futures;
 import io.raftlog.common.ThrottledLog;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -509,7 +510,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         // Count a large response as several rounds of work, so that the connection yields its event loop to other
         // connections sooner. Produce and Fetch are exempt, because their responses grow only with the partitions that
         // the client named.
-        if (requestContext.header.apiKey() != ApiKeys.PRODUCE && requestContext.header.apiKey() != ApiKeys.FETCH) {
+        if (!ConnectionThrottle.carriesRecords(requestContext.header.apiKey())) {
             rounds += (int) (responseBytes / ROUND_BYTES);
             yieldIfDue(context);
         }
@@ -605,6 +606,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
         }
         queued.forEach(request -> request.frame().memory().release());
         queued.clear();
+        List<CompletableFuture<Void>> ending = new ArrayList<>();
         while (!inFlight.isEmpty()) {
             InFlight next = inFlight.remove();
             Received received = next.received();
@@ -616,8 +618,9 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
             } else if (received.request() != null && received.request().endsWithConnection()) {
                 next.reply().cancel(false);
             }
-            finish(next).thenAccept(reply -> reply.done().run());
+            ending.add(finish(next).thenAccept(reply -> reply.done().run()));
         }
+        Futures.all(ending).whenComplete((ended, failure) -> apis.disconnected(caller.connection()));
         context.fireChannelInactive();
     }
 

@@ -114,6 +114,8 @@ public final class KafkaListener implements AutoCloseable {
         topics.serveIn(apis);
         new GroupRequests(backend, topics).serveIn(apis);
         new GroupListRequests(backend).serveIn(apis);
+        new ShareGroupRequests(backend).serveIn(apis);
+        new ShareFetchRequests(backend).serveIn(apis);
         new TopicDeletionRequests(backend).serveIn(apis);
         new TopicPartitionsRequests(backend).serveIn(apis);
         new ConfigRequests(backend).serveIn(apis);

@@ -19,7 +19,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -28,12 +30,16 @@ import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The permissions without which a whole request of Kafka's protocol is refused, and whether it needs a ready node. What
@@ -98,7 +104,24 @@ final class KafkaPermissions {
                 ApiKeys.DESCRIBE_GROUPS,
                 ApiKeys.CONSUMER_GROUP_DESCRIBE,
                 ApiKeys.STREAMS_GROUP_DESCRIBE,
+                ApiKeys.SHARE_GROUP_DESCRIBE,
+                ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
                 ApiKeys.DELETE_GROUPS);
+
+        // Queues. A fetch names each partition of a node that is not ready, so that the client refreshes its metadata.
+        add(
+                ApiKeys.SHARE_GROUP_HEARTBEAT,
+                (ShareGroupHeartbeatRequestData request) -> subscribes(
+                        request.groupId(),
+                        Stream.ofNullable(request.subscribedTopicNames()).flatMap(List::stream)));
+        add(ApiKeys.SHARE_FETCH, (ShareFetchRequestData request) -> works(request.groupId()));
+        add(ApiKeys.SHARE_ACKNOWLEDGE, (ShareAcknowledgeRequestData request) -> works(request.groupId()));
+        add(
+                ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
+                (AlterShareGroupOffsetsRequestData request) -> List.of(READ.offsetReset(request.groupId())));
+        add(
+                ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
+                (DeleteShareGroupOffsetsRequestData request) -> List.of(DELETE.group(request.groupId())));
 
         // Transactions. A node with old or no metadata would respond with errors that are fatal for a producer.
         add(
@@ -180,7 +203,7 @@ final class KafkaPermissions {
                 ApiKeys.DESCRIBE_DELEGATION_TOKEN,
                 ApiKeys.RENEW_DELEGATION_TOKEN,
                 ApiKeys.EXPIRE_DELEGATION_TOKEN);
-        fixed(List.of(), Errors.NONE, AbsentFeatures.SHARE_GROUPS.toArray(ApiKeys[]::new));
+
         fixed(List.of(), Errors.NONE, AbsentFeatures.SHARE_GROUP_STATE.toArray(ApiKeys[]::new));
     }
 
@@ -217,6 +240,11 @@ final class KafkaPermissions {
      */
     private static boolean isReset(OffsetCommitRequestData request) {
         return request.memberId().isEmpty();
+    }
+
+    /** The handler refuses a request without a group id. */
+    private static List<Permission> works(@Nullable String groupId) {
+        return groupId == null ? List.of() : List.of(READ.group(groupId));
     }
 
     private static List<Permission> subscribes(String groupId, Stream<String> topics) {

@@ -48,7 +48,7 @@ record KafkaRequest(RequestContext context, AbstractRequest body, AppendOrder or
      */
     boolean endsWithConnection() {
         return switch (key()) {
-            case FETCH, ELECT_LEADERS, JOIN_GROUP, SYNC_GROUP -> true;
+            case FETCH, SHARE_FETCH, ELECT_LEADERS, JOIN_GROUP, SYNC_GROUP -> true;
             default -> false;
         };
     }

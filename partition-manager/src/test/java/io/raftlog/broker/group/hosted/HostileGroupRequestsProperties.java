@@ -40,6 +40,7 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.CopartitionGroup;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Endpoint;
@@ -80,7 +81,8 @@ class HostileGroupRequestsProperties {
         log.start();
         root.addAppender(log);
         try {
-            new Session(new Random(seed)).run();
+            new Session(new Random(seed)).run(false);
+            new Session(new Random(seed)).run(true);
         } finally {
             root.detachAppender(log);
         }
@@ -106,7 +108,7 @@ class HostileGroupRequestsProperties {
             this.random = random;
         }
 
-        void run() {
+        void run(boolean withQueues) {
             var noDelays = Map.of("streams.initial.rebalance.delay.ms", "0", "streams.assignment.interval.ms", "0");
             groups.log.apply(Commands.alterGroupConfigs(GROUP, oneIn(4) ? Map.of() : noDelays, Set.of(), 1));
             List<Runnable> classic =
@@ -118,6 +120,10 @@ class HostileGroupRequestsProperties {
                     List.of(classic, classic, consumer),
                     List.of(streams),
                     List.of(classic, consumer, streams)));
+            List<Runnable> share = List.of(this::shareHeartbeat);
+            if (withQueues) {
+                protocols = oneIn(2) ? List.of(share) : List.of(share, classic, consumer);
+            }
             List<Runnable> others = List.of(
                     this::commit,
                     this::fetchOffsets,
@@ -215,6 +221,17 @@ class HostileGroupRequestsProperties {
                                                     .setTopicId(topicId)
                                                     .setPartitions(list(1, this::number))));
             send(kafka.consumerHeartbeat(context(ApiKeys.CONSUMER_GROUP_HEARTBEAT, (short) random.nextInt(2)), request)
+                    .thenAccept(response -> learn(member, response.memberEpoch())));
+        }
+
+        private void shareHeartbeat() {
+            String member = member();
+            var request = new ShareGroupHeartbeatRequestData()
+                    .setGroupId(GROUP)
+                    .setMemberId(member)
+                    .setMemberEpoch(mostly(epoch(member), 0, -1, -2))
+                    .setSubscribedTopicNames(oneIn(4) ? null : list(1, i -> topic(TOPIC)));
+            send(kafka.shareHeartbeat(latest(ApiKeys.SHARE_GROUP_HEARTBEAT), request)
                     .thenAccept(response -> learn(member, response.memberEpoch())));
         }
 

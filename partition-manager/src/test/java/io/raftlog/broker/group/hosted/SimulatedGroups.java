@@ -37,6 +37,7 @@ import io.raftlog.protocol.v1.GroupHeartbeatRequest;
 import io.raftlog.protocol.v1.GroupHeartbeatResponse;
 import io.raftlog.protocol.v1.GroupInfo;
 import io.raftlog.protocol.v1.OwnedPartitions;
+import io.raftlog.protocol.v1.QueueStatus;
 import io.raftlog.protocol.v1.Subscription;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -111,6 +112,8 @@ final class SimulatedGroups {
                     Runnable::run,
                     () -> {}));
         }
+        nodes.forEach(node ->
+                node.connect((partition, call) -> CompletableFuture.completedFuture(QueueStatus.getDefaultInstance())));
         coordinator().began(log.leader());
         settle();
     }
@@ -196,7 +199,7 @@ final class SimulatedGroups {
                 clock);
         var metadata = new MetadataAccess(direct, log.images, Duration.ZERO, never, Runnable::run);
         return new GroupHandler(
-                1, coordinator(), transactions, metadata, leaders, coordinator().settings(), () -> 0);
+                1, coordinator(), transactions, metadata, leaders, coordinator().settings(), clock, () -> 0);
     }
 
     Offset offset(int partition, long offset) {
