@@ -1,4 +1,5 @@
 @import io.raftlog.client.admin.GroupRebalance
+@import io.raftlog.client.admin.QueueCounts
 @import io.raftlog.protocol.Names
 @import io.raftlog.tools.admin.Units
 @import io.raftlog.tools.admin.group.GroupView
@@ -7,7 +8,7 @@
 @import java.time.Duration
 @import java.util.Optional
 @param GroupPage view
-!{GroupView group = view.group(); var slow = group.why().slowRecord().orElse(null);}
+!{GroupView group = view.group(); var slow = group.why().slowRecord().orElse(null); QueueCounts queue = group.queue().orElse(null);}
 <div id="group" class="stack" hx-swap-oob="morph">
   @if(!group.why().problem().isEmpty())
     <div class="callout warn">
@@ -17,8 +18,21 @@
       @endif
     </div>
   @endif
+  @if(queue != null && queue.dead() > 0)
+    <div class="callout warn">
+      <p><strong>The queue has dead records.</strong> See them with <code>${view.command("group dead")}</code>, and retry them with <code>${view.command("group retry")}</code>.</p>
+    </div>
+  @endif
+  @if(queue != null)
+    <dl class="stats">
+      <div><dt>Waiting</dt><dd>${Units.count(queue.waiting())}</dd></div>
+      <div><dt>In flight</dt><dd>${Units.count(queue.inFlight())}</dd></div>
+      <div><dt>Delayed</dt><dd>${Units.count(queue.delayed())}</dd></div>
+      <div><dt>Dead</dt><dd>${Units.count(queue.dead())}</dd></div>
+    </dl>
+  @endif
   <dl class="stats">
-    <div><dt>Behind</dt><dd>${Cells.duration(view.lag().behind())}</dd></div>
+    <div><dt>${queue == null ? "Behind" : "Age of the oldest"}</dt><dd>${Cells.duration(view.lag().behind())}</dd></div>
     <div><dt>Lag</dt><dd>@if(group.lagRecords().isPresent())${Cells.count(group.lagRecords())} <small>records</small>@else unknown @endif</dd></div>
     <div><dt>Catches up in</dt><dd>@if(group.lagRecords().orElse(1) == 0)<small>it has caught up</small>@elseif(view.lag().caughtUpIn().isPresent())~${Cells.duration(view.lag().caughtUpIn())}@else<small>${group.members().isEmpty() ? "no member is running" : "no estimate, or not gaining"}</small>@endif</dd></div>
     <div><dt>Members</dt><dd>${Units.count(group.members().size())}</dd></div>
@@ -48,6 +62,24 @@
     <h2>Partitions @if(group.partitions().size() > Paging.PAGE_SIZE)<span class="muted">the largest lag first</span>@endif</h2>
     @if(group.partitions().isEmpty())
       <div class="empty"><p>The group reads no partition.</p></div>
+    @elseif(queue != null)
+      <div class="scroll"><table>
+        <thead><tr><th>Partition</th><th class="num">Waiting</th><th class="num">In flight</th><th class="num">Delayed</th><th class="num">Dead</th><th class="num">Oldest</th><th class="gap">State</th></tr></thead>
+        <tbody>
+          @for(GroupView.Partition each : view.partitions().rows())
+            <tr>
+              <td class="name"><a href="${Links.to("topics", each.topic())}">${each.topic()}</a>/${each.partition()}</td>
+              <td class="num">${each.count(QueueCounts::waiting)}</td>
+              <td class="num">${each.count(QueueCounts::inFlight)}</td>
+              <td class="num">${each.count(QueueCounts::delayed)}</td>
+              <td class="num">${each.count(QueueCounts::dead)}</td>
+              <td class="num">${Cells.duration(each.behindMs().map(Duration::ofMillis))}</td>
+              <td class="gap"><span class="badge wraps ${each.state().equals("ok") ? "ok" : "warn"}">${Names.escaped(each.state())}</span></td>
+            </tr>
+          @endfor
+        </tbody>
+      </table></div>
+      @template.parts.paging(view.partitions())
     @else
       <div class="scroll"><table>
         <thead><tr><th>Partition</th><th class="num">Committed</th><th class="num">End</th><th class="num">Lag</th><th class="num">Behind</th><th class="gap">Member</th><th>Working on</th><th>State</th></tr></thead>

@@ -41,4 +41,7 @@ public interface ClientObserver {
     default Completion onProcess(String group, ConsumerRecord<?, ?> record) {
         return failure -> {};
     }
+
+    /** Called when a majority has stored that a record of a queue is finished. It is then never delivered again. */
+    default void onAccepted(String queue, ConsumerRecord<?, ?> record) {}
 }

@@ -39,6 +39,21 @@ public interface ConsumerBuilder<K, V> {
     ConsumerBuilder<K, V> group(String groupId);
 
     /**
+     * Makes the consumer a worker of this queue, in place of {@link #group}. Any number of workers take single records, in no
+     * order, and each record is acknowledged by itself (KIP-932). A queue reads committed records, and needs {@link #handle}.
+     *
+     * <p>A handler that returns finishes its record. If it throws, any worker gets the record again after the next of {@link
+     * HandlerOptions#retryDelays}. After the last one the record is dead, or goes to the dead letter topic. A record is also
+     * delivered again if its worker dies, and possibly if its partition's leader fails. After
+     * five such deliveries it is dead. A handler that exceeds {@link #progressTimeout} is interrupted, and
+     * loses its lock.
+     *
+     * <p>{@link #startFrom} applies when the queue first reads a topic. The settings for commits, rebalances, racks and
+     * prefetching do not apply.
+     */
+    ConsumerBuilder<K, V> queue(String name);
+
+    /**
      * Makes the consumer a static member with the given instance id (KIP-345). If a static member restarts within the
      * session timeout, it keeps its partitions without a rebalance. A second consumer with the same instance id is
      * refused. Default: none.
@@ -78,7 +93,8 @@ public interface ConsumerBuilder<K, V> {
 
     /**
      * Joins the group and passes its records to a handler, which runs on the subscription's threads. An offset is
-     * committed once all records before it in the partition are finished. Requires {@link #group} and {@link #topics}.
+     * committed once all records before it in the partition are finished. Requires {@link #topics}, and {@link #group} or
+     * {@link #queue}.
      */
     Subscription handle(RecordHandler<K, V> handler, HandlerOptions options);
 

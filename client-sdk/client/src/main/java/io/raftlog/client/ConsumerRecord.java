@@ -23,6 +23,7 @@ public final class ConsumerRecord<K, V> {
     private final @Nullable ByteBuffer value;
     private final Supplier<List<Header>> headers;
     private final int leaderEpoch;
+    private final int deliveryCount;
     private final Serde<K> keys;
     private final Serde<V> values;
 
@@ -42,6 +43,21 @@ public final class ConsumerRecord<K, V> {
             Supplier<List<Header>> headers,
             Serde<K> keys,
             Serde<V> values) {
+        this(topicPartition, offset, timestamp, leaderEpoch, key, value, headers, keys, values, 0);
+    }
+
+    private ConsumerRecord(
+            TopicPartition topicPartition,
+            long offset,
+            long timestamp,
+            int leaderEpoch,
+            @Nullable ByteBuffer key,
+            @Nullable ByteBuffer value,
+            Supplier<List<Header>> headers,
+            Serde<K> keys,
+            Serde<V> values,
+            int deliveryCount) {
+        this.deliveryCount = deliveryCount;
         this.topicPartition = topicPartition;
         this.offset = offset;
         this.timestamp = timestamp;
@@ -77,6 +93,16 @@ public final class ConsumerRecord<K, V> {
     /** The Raft term of the leader that appended the record. */
     public int leaderEpoch() {
         return leaderEpoch;
+    }
+
+    /** How often a queue has delivered the record, including this time; 0 outside a queue. */
+    public int deliveryCount() {
+        return deliveryCount;
+    }
+
+    public ConsumerRecord<K, V> withDeliveryCount(int count) {
+        return new ConsumerRecord<>(
+                topicPartition, offset, timestamp, leaderEpoch, key, value, headers, keys, values, count);
     }
 
     /**

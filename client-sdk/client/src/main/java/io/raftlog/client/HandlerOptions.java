@@ -11,9 +11,10 @@ import java.util.Optional;
  * <p>Immutable.
  *
  * @param concurrency the maximum number of keys that are processed concurrently. Records with the same key are
- *     processed sequentially, as are the records of a partition that have no key
+ *     processed sequentially, as are the records of a partition that have no key. In a queue it is the number of records
  * @param retryDelays the delay before each retry of a failed record; the delay blocks only records with the same key
- * @param deadLetterTopic the topic for records whose last retry failed; if empty, such a record stops the subscription
+ * @param deadLetterTopic the topic for records whose last retry failed; if empty, such a record stops the subscription,
+ *     or in a queue is dead
  * @param maxInFlight the number of unfinished records at which fetching of a partition is paused
  */
 public record HandlerOptions(

@@ -23,7 +23,8 @@ public interface Subscription extends AutoCloseable {
 
     /**
      * Stops dispatching records, waits for the running handler calls, commits, and leaves the group. Records that are
-     * waiting for a retry are read again by the next owner of their partition.
+     * waiting for a retry are read again by the next owner of their partition. A worker of a queue finishes the records that it has acquired.
+     * Its handler may call this method too, which then does not wait.
      */
     @Override
     void close();

@@ -121,6 +121,15 @@ public interface Admin {
     /** Deletes a group with its offsets and its history. Refused while it has members. */
     CompletableFuture<Void> deleteGroup(String groupId);
 
+    /** Lists the dead records of a queue in one partition, in ascending order. A partition keeps the newest 1,000 ranges. */
+    CompletableFuture<List<DeadRecords>> deadRecords(String queue, TopicPartition partition);
+
+    /**
+     * Gives dead records back to the workers of a queue, with a delivery count of 0. Completes with the number of those that were
+     * still dead.
+     */
+    CompletableFuture<Long> retryDeadRecords(String queue, DeadRecords records);
+
     /** Lists the transactions that are open, committing or aborting, oldest first. */
     CompletableFuture<List<TransactionListing>> listTransactions();
 

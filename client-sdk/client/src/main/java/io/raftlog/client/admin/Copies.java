@@ -84,7 +84,7 @@ public interface Copies {
      */
     CompletableFuture<Void> holdTransactions(Duration timeout);
 
-    /** Returns the committed offsets of a group, except those of deleted topics; empty if there is no such group. */
+    /** Returns the offsets of a group or a queue, except those of deleted topics; empty if there is no such group. */
     CompletableFuture<List<CommittedOffset>> offsets(String groupId);
 
     /**
@@ -93,6 +93,12 @@ public interface Copies {
      * succeed for some partitions and be refused for others.
      */
     CompletableFuture<Void> commit(String groupId, List<CommittedOffset> offsets);
+
+    /**
+     * Like {@link #commit}, for a queue. It starts anew at these offsets, which must not be beyond the end of their partitions,
+     * and forgets its dead records there.
+     */
+    CompletableFuture<Void> commitQueue(String queue, List<CommittedOffset> offsets);
 
     /**
      * Returns the explicitly set configs of all groups, by group id. A group id can have configs even if the group does

@@ -16,6 +16,8 @@ import java.util.OptionalLong;
  * @param behind the largest time lag of any partition; empty if the time lag of a partition is unknown
  * @param caughtUpIn the estimated time to catch up at the current rate; empty if the group is not catching up or the
  *     rate is unknown
+ * @param queue present if the group is a queue. Its lag is the records that are neither finished nor dead, and its time lag is
+ *     the age of the oldest
  */
 public record GroupLag(
         String groupId,
@@ -23,7 +25,8 @@ public record GroupLag(
         OptionalLong records,
         Optional<Duration> behind,
         Optional<Duration> caughtUpIn,
-        List<Partition> partitions) {
+        List<Partition> partitions,
+        Optional<QueueCounts> queue) {
     public GroupLag {
         partitions = List.copyOf(partitions);
     }
@@ -40,6 +43,7 @@ public record GroupLag(
      * @param member the id of the member that owns the partition
      * @param inFlight the oldest record that the member was processing at its last heartbeat
      * @param problem the error that left a value unknown; empty if there was no error
+     * @param queue present if the group is a queue; {@code committed} is then its oldest unfinished record
      */
     public record Partition(
             TopicPartition partition,
@@ -50,5 +54,6 @@ public record GroupLag(
             Optional<Duration> behind,
             Optional<String> member,
             Optional<InFlightRecord> inFlight,
-            String problem) {}
+            String problem,
+            Optional<QueueCounts> queue) {}
 }

@@ -17,6 +17,7 @@ import java.util.OptionalLong;
  *     catching up, or the rate is unknown
  * @param topics the topics that the group reads and the caller may describe, ordered by name
  * @param problem the error that left the whole group out, in which case only the id is known; otherwise empty
+ * @param queue present if the group is a queue
  */
 public record GroupLagListing(
         String groupId,
@@ -26,7 +27,8 @@ public record GroupLagListing(
         Optional<Duration> behind,
         Optional<Duration> caughtUpIn,
         List<TopicLag> topics,
-        String problem) {
+        String problem,
+        Optional<QueueCounts> queue) {
     public GroupLagListing {
         topics = List.copyOf(topics);
     }

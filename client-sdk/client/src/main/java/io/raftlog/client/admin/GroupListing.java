@@ -5,4 +5,4 @@ package io.raftlog.client.admin;
  *
  * <p>Immutable.
  */
-public record GroupListing(String groupId, GroupState state, int members) {}
+public record GroupListing(String groupId, GroupState state, int members, boolean queue) {}

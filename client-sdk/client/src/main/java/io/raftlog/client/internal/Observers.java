@@ -2,6 +2,7 @@ package io.raftlog.client.internal;
 
 import io.raftlog.client.ClientObserver;
 import io.raftlog.client.ClientObserver.Completion;
+import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.Header;
 import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RecordHandler;
@@ -49,6 +50,10 @@ final class Observers {
 
     void received(String group, TopicPartition partition, int records, long lag) {
         observers.forEach(observer -> guarded(() -> observer.onReceive(group, partition, records, lag)));
+    }
+
+    void accepted(String queue, ConsumerRecord<?, ?> record) {
+        observers.forEach(observer -> guarded(() -> observer.onAccepted(queue, record)));
     }
 
     /** Returns a handler that reports each call of {@code handler}. */

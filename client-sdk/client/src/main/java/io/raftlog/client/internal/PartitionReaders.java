@@ -231,8 +231,8 @@ final class PartitionReaders<K, V> {
             }
             if (!each.isPaused()) {
                 List<ConsumerRecord<K, V>> records = new ArrayList<>();
-                remaining -=
-                        each.reader.read(remaining, (record, epoch) -> records.add(decode(each.name, record, epoch)));
+                remaining -= each.reader.read(
+                        remaining, (record, epoch) -> records.add(decode(each.name, record, epoch, keys, values)));
                 if (!records.isEmpty()) {
                     read.put(each.name, Collections.unmodifiableList(records));
                     observers.received(options.groupId(), each.name, records.size(), each.reader.lag());
@@ -249,7 +249,8 @@ final class PartitionReaders<K, V> {
         return new ConsumerRecords<>(read);
     }
 
-    private ConsumerRecord<K, V> decode(TopicPartition partition, Record record, int leaderEpoch) {
+    static <K, V> ConsumerRecord<K, V> decode(
+            TopicPartition partition, Record record, int leaderEpoch, Serde<K> keys, Serde<V> values) {
         Supplier<List<Header>> headers = () -> record.headers().stream()
                 .map(header -> Header.of(header.key(), header.valueBytes()))
                 .toList();

@@ -15,8 +15,11 @@ import io.raftlog.client.internal.consumer.FetchSettings;
 import io.raftlog.client.internal.group.CoordinatorClient;
 import io.raftlog.client.internal.group.MemberProfile;
 import io.raftlog.client.internal.producer.RecordSender;
+import io.raftlog.client.internal.queue.WorkerSettings;
 import io.raftlog.client.internal.routing.ClusterRouter;
+import io.raftlog.client.internal.routing.Failures;
 import io.raftlog.common.Durations;
+import io.raftlog.model.Acl;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
@@ -46,6 +49,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     private int minBytes = 1;
     private String rack = "";
     private String groupId = "";
+    private String queue = "";
     private String instanceId = "";
     private Set<String> topics = Set.of();
     private Duration commitInterval = Duration.ofSeconds(1);
@@ -133,6 +137,12 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
     }
 
     @Override
+    public ConsumerBuilder<K, V> queue(String name) {
+        queue = requireName("queue", name);
+        return this;
+    }
+
+    @Override
     public ConsumerBuilder<K, V> instanceId(String id) {
         instanceId = requireName("instanceId", id);
         return this;
@@ -170,6 +180,7 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
 
     @Override
     public Consumer<K, V> build() {
+        requireNoQueue();
         if (groupId.isEmpty()) {
             return assigned();
         }
@@ -191,6 +202,9 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
 
     @Override
     public Subscription handle(RecordHandler<K, V> handler, HandlerOptions handling) {
+        if (!queue.isEmpty()) {
+            return worker(handler, handling);
+        }
         requireGroupWithTopics();
         DeadLetters<K, V> deadLetters = new DeadLetters<>(router, observers, groupId, handling.deadLetterTopic());
         try {
@@ -203,8 +217,27 @@ final class TypedConsumerBuilder<K, V> implements ConsumerBuilder<K, V> {
         }
     }
 
+    private Subscription worker(RecordHandler<K, V> handler, HandlerOptions handling) {
+        if (topics.isEmpty() || !groupId.isEmpty() || !instanceId.isEmpty() || commitInterval.isZero()) {
+            throw new IllegalStateException(
+                    "queue(..) needs topics(..), and takes no group(..), instanceId(..) or commitManually()");
+        }
+        topics.forEach(topic -> Failures.await(router.topicFor(Acl.Operation.READ, topic)));
+        var settings = new WorkerSettings(queue, UUID.randomUUID(), topics, start, maxWait, progressTimeout, handling);
+        return new QueueSubscription<>(
+                        router, observers, settings, observers.around(queue, handler), keys, values, open)
+                .begin();
+    }
+
+    private void requireNoQueue() {
+        if (!queue.isEmpty()) {
+            throw new IllegalStateException("a queue is read with handle(..)");
+        }
+    }
+
     @Override
     public Subscription process(RecordProcessor<K, V> processor, ProcessOptions options) {
+        requireNoQueue();
         requireGroupWithTopics();
         RecordSender sender = TransactionalCommits.sender(router);
         try {

@@ -2,7 +2,6 @@ package io.raftlog.tools.backup;
 
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Copies;
-import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.FileTree;
 import io.raftlog.metadata.TopicConfigs;
@@ -135,7 +134,7 @@ public final class Backup {
             }
             throw e;
         }
-        Manifest all = manifest(groups(moment.offsets()), groupConfigs, access);
+        Manifest all = manifest(groups(moment), groupConfigs, access);
         Manifest manifest = selectedTopics.isEmpty() ? all : all.only(selectedTopics);
         for (Topic topic : deleted) {
             if (manifest.topics().stream().noneMatch(kept -> kept.name().equals(topic.name()))) {
@@ -291,13 +290,13 @@ public final class Backup {
                 access);
     }
 
-    private List<Group> groups(Map<String, List<CommittedOffset>> offsets) {
+    private List<Group> groups(Moment moment) {
         Map<PartitionId, String> names = new HashMap<>();
         topics.stream()
                 .filter(topic -> !deleted.contains(topic))
                 .forEach(topic -> topic.partitions()
                         .forEach(each -> names.put(new PartitionId(topic.id(), each.partition()), topic.name())));
-        return offsets.entrySet().stream()
+        return moment.offsets().entrySet().stream()
                 .map(group -> new Group(
                         group.getKey(),
                         group.getValue().stream()
@@ -307,7 +306,8 @@ public final class Backup {
                                         each.partition().partition(),
                                         each.offset(),
                                         each.metadata()))
-                                .toList()))
+                                .toList(),
+                        moment.queues().contains(group.getKey())))
                 .filter(group -> !group.offsets().isEmpty())
                 .sorted(Comparator.comparing(Group::id))
                 .toList();

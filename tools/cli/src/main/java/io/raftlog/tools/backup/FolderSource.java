@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * A backup as the source of a mirror.
@@ -79,12 +80,17 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
                                     new TopicPartition(each.topic(), each.partition()),
                                     new Offset(each.offset(), each.metadata())));
         }
+        Set<String> queues = manifest.groups().stream()
+                .filter(Manifest.Group::queue)
+                .map(Manifest.Group::id)
+                .collect(Collectors.toSet());
         return offsets.entrySet().stream()
                 .map(group -> new Group(
                         group.getKey(),
                         group.getValue(),
                         manifest.groupConfigs().getOrDefault(group.getKey(), Map.of()),
-                        false))
+                        false,
+                        queues.contains(group.getKey())))
                 .toList();
     }
 

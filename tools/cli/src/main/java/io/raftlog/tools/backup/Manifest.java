@@ -123,8 +123,15 @@ public record Manifest(
         }
     }
 
-    /** The committed offsets of a consumer group. */
-    public record Group(String id, List<GroupOffset> offsets) {
+    /**
+     * The committed offsets of a consumer group, or the oldest unfinished records of a queue.
+     *
+     * @param queue absent from old backups
+     */
+    public record Group(
+            String id,
+            List<GroupOffset> offsets,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) boolean queue) {
         public Group {
             offsets = List.copyOf(offsets);
         }
@@ -147,7 +154,8 @@ public record Manifest(
                         group.id(),
                         group.offsets().stream()
                                 .filter(offset -> names.contains(offset.topic()))
-                                .toList()))
+                                .toList(),
+                        group.queue()))
                 .filter(group -> !group.offsets().isEmpty())
                 .toList();
         Map<String, Map<String, String>> configs = new HashMap<>(groupConfigs);

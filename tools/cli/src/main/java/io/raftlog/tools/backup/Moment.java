@@ -35,8 +35,13 @@ import java.util.stream.Collectors;
  * <p>Immutable.
  *
  * @param offsets by group id
+ * @param queues the groups that are queues
  */
-record Moment(List<Topic> topics, Map<String, List<CommittedOffset>> offsets, Map<PartitionId, Copies.End> ends) {
+record Moment(
+        List<Topic> topics,
+        Map<String, List<CommittedOffset>> offsets,
+        Set<String> queues,
+        Map<PartitionId, Copies.End> ends) {
     private static final int MAX_ATTEMPTS = 10;
     private static final int MAX_IN_FLIGHT = 256;
     private static final Duration HOLD_TIMEOUT = Duration.ofSeconds(5);
@@ -116,7 +121,14 @@ record Moment(List<Topic> topics, Map<String, List<CommittedOffset>> offsets, Ma
                                         && refused.code() == ErrorCode.UNKNOWN_TOPIC
                                 ? CompletableFuture.completedFuture(null)
                                 : CompletableFuture.failedFuture(thrown))));
-        return new Moment(topics, offsets, ends);
+        return new Moment(
+                topics,
+                offsets,
+                groups.stream()
+                        .filter(GroupListing::queue)
+                        .map(GroupListing::groupId)
+                        .collect(Collectors.toSet()),
+                ends);
     }
 
     static List<Topic> topics(Copies copies, Set<String> names) throws Exception {

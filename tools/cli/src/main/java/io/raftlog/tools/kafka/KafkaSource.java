@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -40,6 +41,8 @@ import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsResult;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.CloseOptions;
@@ -299,23 +302,15 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
             refusals.add("the source may hide groups, because its user may not describe all of them", PARTIAL);
         }
         List<GroupListing> listed = new ArrayList<>(await(admin.listGroups().all()));
-        listed.stream()
-                .filter(group -> group.type().equals(Optional.of(GroupType.SHARE)))
-                .forEach(group -> refusals.add(
-                        "share group \"" + group.groupId() + "\": its position is not copied",
-                        "leave it out:  --partial"));
-        listed.removeIf(group -> group.type().equals(Optional.of(GroupType.SHARE))
-                || group.groupId().equals(MirrorReport.GROUP));
+        listed.removeIf(group -> group.groupId().equals(MirrorReport.GROUP));
         if (listed.isEmpty()) {
             return List.of();
         }
-        ListConsumerGroupOffsetsResult offsets = admin.listConsumerGroupOffsets(listed.stream()
-                .collect(Collectors.toMap(
-                        GroupListing::groupId, group -> new ListConsumerGroupOffsetsSpec(), (one, same) -> one)));
+        Map<String, KafkaFuture<Map<TopicPartition, Offset>>> offsets = offsets(listed);
         Map<String, Map<String, String>> configs = groupConfigs();
         List<Group> groups = new ArrayList<>();
         for (GroupListing group : listed) {
-            var committed = offsets.partitionsToOffsetAndMetadata(group.groupId());
+            var committed = Objects.requireNonNull(offsets.get(group.groupId()));
             if (isDenied(committed)) {
                 refusals.add("group \"" + Names.printable(group.groupId()) + "\": the source denies Describe", PARTIAL);
                 continue;
@@ -323,17 +318,51 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
             Map<io.raftlog.model.TopicPartition, Offset> found = new HashMap<>();
             awaitUnless(committed, Set.of(GroupIdNotFoundException.class))
                     .orElse(Map.of())
-                    .forEach((partition, offset) -> {
-                        if (offset != null) {
-                            found.put(nameOf(partition), new Offset(offset.offset(), offset.metadata()));
-                        }
-                    });
+                    .forEach((partition, offset) -> found.put(nameOf(partition), offset));
             boolean active = group.groupState()
                     .filter(state -> state != GroupState.EMPTY && state != GroupState.DEAD)
                     .isPresent();
-            groups.add(new Group(group.groupId(), found, configs.getOrDefault(group.groupId(), Map.of()), active));
+            groups.add(new Group(
+                    group.groupId(), found, configs.getOrDefault(group.groupId(), Map.of()), active, isQueue(group)));
         }
         return groups;
+    }
+
+    private static boolean isQueue(GroupListing group) {
+        return group.type().equals(Optional.of(GroupType.SHARE));
+    }
+
+    private Map<String, KafkaFuture<Map<TopicPartition, Offset>>> offsets(List<GroupListing> listed) {
+        Map<String, ListConsumerGroupOffsetsSpec> groups = new HashMap<>();
+        Map<String, ListShareGroupOffsetsSpec> queues = new HashMap<>();
+        for (GroupListing group : listed) {
+            if (isQueue(group)) {
+                queues.put(group.groupId(), new ListShareGroupOffsetsSpec());
+            } else {
+                groups.put(group.groupId(), new ListConsumerGroupOffsetsSpec());
+            }
+        }
+        ListConsumerGroupOffsetsResult ofGroups = admin.listConsumerGroupOffsets(groups);
+        ListShareGroupOffsetsResult ofQueues = admin.listShareGroupOffsets(queues);
+        Map<String, KafkaFuture<Map<TopicPartition, Offset>>> offsets = new HashMap<>();
+        groups.keySet()
+                .forEach(id -> offsets.put(
+                        id,
+                        known(
+                                ofGroups.partitionsToOffsetAndMetadata(id),
+                                found -> new Offset(found.offset(), found.metadata()))));
+        queues.keySet()
+                .forEach(id -> offsets.put(
+                        id, known(ofQueues.partitionsToOffsetInfo(id), found -> new Offset(found.startOffset(), ""))));
+        return offsets;
+    }
+
+    /** Leaves out the partitions without an offset, for which Kafka's client has null. */
+    private static <T> KafkaFuture<Map<TopicPartition, Offset>> known(
+            KafkaFuture<Map<TopicPartition, T>> response, Function<T, Offset> offset) {
+        return response.thenApply(all -> all.entrySet().stream()
+                .filter(each -> each.getValue() != null)
+                .collect(Collectors.toMap(Map.Entry::getKey, each -> offset.apply(each.getValue()))));
     }
 
     /** Empty for a source before Kafka 4.1, and for a user who may not list them. */

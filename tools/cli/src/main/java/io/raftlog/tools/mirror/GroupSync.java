@@ -49,8 +49,12 @@ final class GroupSync {
         this.copies = client.admin().copies();
     }
 
-    /** @param offsets by group; the target must have all records that the groups have read and written */
-    void commit(Map<String, Map<PartitionId, CommittedOffset>> offsets, Refusals refusals) throws Exception {
+    /**
+     * @param offsets by group; the target must have all records that the groups have read and written
+     * @param queues the groups that are queues
+     */
+    void commit(Map<String, Map<PartitionId, CommittedOffset>> offsets, Set<String> queues, Refusals refusals)
+            throws Exception {
         synced.keySet().retainAll(offsets.keySet());
         Set<String> changed = new TreeSet<>(offsets.keySet());
         changed.removeIf(group -> offsets.getOrDefault(group, Map.of()).equals(synced.getOrDefault(group, Map.of())));
@@ -66,7 +70,7 @@ final class GroupSync {
                     Map<PartitionId, CommittedOffset> now = offsets.getOrDefault(group, Map.of());
 
                     return committed(copies, group)
-                            .thenCompose(onTarget -> commit(copies, group, due(now, onTarget)))
+                            .thenCompose(onTarget -> commit(copies, group, queues.contains(group), due(now, onTarget)))
                             .thenApply(done -> now);
                 })
                 .forEach(synced::put);
@@ -124,15 +128,17 @@ final class GroupSync {
     }
 
     /** Commits any number of offsets, in as many requests as they need. */
-    static CompletableFuture<Void> commit(Copies copies, String group, List<CommittedOffset> offsets) {
+    static CompletableFuture<Void> commit(Copies copies, String group, boolean queue, List<CommittedOffset> offsets) {
         int count = 0;
         for (long bytes = 0; count < offsets.size() && bytes < MAX_COMMIT_BYTES; count++) {
             bytes += OFFSET_BYTES + (group + offsets.get(count).metadata()).getBytes(StandardCharsets.UTF_8).length;
         }
+        List<CommittedOffset> first = offsets.subList(0, count);
         List<CommittedOffset> rest = offsets.subList(count, offsets.size());
         return count == 0
                 ? CompletableFuture.completedFuture(null)
-                : copies.commit(group, offsets.subList(0, count)).thenCompose(done -> commit(copies, group, rest));
+                : (queue ? copies.commitQueue(group, first) : copies.commit(group, first))
+                        .thenCompose(done -> commit(copies, group, queue, rest));
     }
 
     /** Copies the settings of groups. A group that has some on the target keeps them, because an operator may have set them. */

@@ -413,7 +413,13 @@ public final class Mirror implements AutoCloseable {
 
     private void commitGroups(Checkpoint checkpoint, Refusals refusals) throws Exception {
         Map<String, Map<PartitionId, CommittedOffset>> offsets = offsetsOf(checkpoint);
-        groupSync.commit(offsets, refusals);
+        groupSync.commit(
+                offsets,
+                checkpoint.groups().stream()
+                        .filter(Source.Group::queue)
+                        .map(Source.Group::id)
+                        .collect(Collectors.toSet()),
+                refusals);
         groupSync.configure(
                 checkpoint.groups().stream()
                         .filter(group -> options.topics().isEmpty() || offsets.containsKey(group.id()))
@@ -428,6 +434,7 @@ public final class Mirror implements AutoCloseable {
         Workers.await(GroupSync.commit(
                 client.admin().copies(),
                 MirrorReport.GROUP,
+                /* queue= */ false,
                 reports.entrySet().stream()
                         .map(report -> new CommittedOffset(
                                 report.getKey(),

@@ -40,12 +40,17 @@ public interface Source {
     record Offset(long offset, String metadata) {}
 
     /**
-     * A consumer group.
+     * A consumer group or a queue. A queue's offset is its oldest unfinished record.
      *
      * @param configs the settings that are set for the group
      * @param active whether it has members
      */
-    record Group(String id, Map<TopicPartition, Offset> offsets, Map<String, String> configs, boolean active) {}
+    record Group(
+            String id,
+            Map<TopicPartition, Offset> offsets,
+            Map<String, String> configs,
+            boolean active,
+            boolean queue) {}
 
     /** Identifies the source. With a topic's id it makes the {@code mirror.source} of the copy. */
     String id();

@@ -10,8 +10,10 @@ import io.raftlog.client.Consumer;
 import io.raftlog.client.Producer;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
+import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.model.PartitionId;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -26,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
@@ -87,7 +90,9 @@ class MonitoringTest {
             "group_active",
             "group_lag_records",
             "group_lag_seconds",
-            "group_rebalances_total");
+            "group_rebalances_total",
+            "queue_records",
+            "queue_deleted_records");
 
     @TempDir
     private static Path folder;
@@ -107,6 +112,11 @@ class MonitoringTest {
         client.admin().createTopic(NewTopic.of("orders").withPartitions(6)).join();
         client.admin()
                 .createTopic(NewTopic.of("copy").withPartitions(1).withConfig("mirror.source", "cluster/topic"))
+                .join();
+        UUID orders = client.admin().describeTopic("orders").join().topic().id();
+        client.admin()
+                .copies()
+                .commitQueue("jobs", List.of(new Copies.CommittedOffset(new PartitionId(orders, 0), 0, "")))
                 .join();
         load = DaemonThreads.start("load", MonitoringTest::writeAndRead);
     }

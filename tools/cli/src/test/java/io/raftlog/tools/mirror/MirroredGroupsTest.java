@@ -138,7 +138,7 @@ class MirroredGroupsTest implements Source, Fetcher {
 
     @Override
     public List<Group> groups(Refusals refusals) {
-        return List.of(new Group("billing", Map.of(INPUT, new Offset(committed, "")), Map.of(), true));
+        return List.of(new Group("billing", Map.of(INPUT, new Offset(committed, "")), Map.of(), true, false));
     }
 
     @Override

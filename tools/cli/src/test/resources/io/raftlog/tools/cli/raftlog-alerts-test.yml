@@ -26,7 +26,16 @@ tests:
   - {series: 'raftlog_denials_total{enforced="false",node="2"}', values: '0+15x80'}
   - {series: 'raftlog_mirror_lag_seconds{cluster="prod",topic="orders",node="2"}', values: '0x8 0+15x72'}
   - {series: 'raftlog_mirror_stopped_partitions{cluster="prod",topic="orders",node="2"}', values: '0x8 2x72'}
+  - {series: 'raftlog_queue_records{cluster="prod",group="jobs",topic="uploads",state="dead",node="2"}', values: '3x20 4x60'}
+  - {series: 'raftlog_queue_deleted_records{cluster="prod",group="jobs",topic="uploads",node="2"}', values: '0x20 9x60'}
   alert_rule_test:
+  - {eval_time: 4m, alertname: RaftlogQueueHasDeadRecords}
+  - eval_time: 10m
+    alertname: RaftlogQueueHasDeadRecords
+    exp_alerts: [{exp_labels: {severity: warning, cluster: prod, group: jobs}, exp_annotations: {summary: "records of the queue jobs have died", run: "raftlog group dead jobs"}}]
+  - eval_time: 10m
+    alertname: RaftlogQueueLosesRecords
+    exp_alerts: [{exp_labels: {severity: critical, cluster: prod, group: jobs, topic: uploads}, exp_annotations: {summary: "records of uploads were deleted before the queue jobs had finished them", run: "raftlog group describe jobs"}}]
   - {eval_time: 5m, alertname: RaftlogMirrorFallsBehind}
   - eval_time: 10m
     alertname: RaftlogMirrorFallsBehind

@@ -8,6 +8,7 @@ import io.raftlog.client.admin.GroupRebalance;
 import io.raftlog.client.admin.GroupState;
 import io.raftlog.client.admin.InFlightRecord;
 import io.raftlog.client.admin.OffsetReset;
+import io.raftlog.client.admin.QueueCounts;
 import io.raftlog.client.internal.routing.ClientWire;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
@@ -133,7 +134,8 @@ final class GroupDescriptions {
                         Optional.empty(),
                         Optional.empty(),
                         List.of(),
-                        refusal.toString()));
+                        refusal.toString(),
+                        Optional.empty()));
             }
         }
         return List.copyOf(listings);
@@ -151,7 +153,8 @@ final class GroupDescriptions {
                         .map(topic -> new GroupLagListing.TopicLag(
                                 topic.getTopic(), offset(topic.getRecords()), time(topic.getBehindMs())))
                         .toList(),
-                "");
+                "",
+                counts(lag.hasQueue(), lag.getQueue()));
     }
 
     static GroupLag lag(io.raftlog.protocol.v1.GroupLag lag) {
@@ -164,7 +167,8 @@ final class GroupDescriptions {
                 lag.getPartitionsList().stream()
                         .map(GroupDescriptions::partition)
                         .sorted(Comparator.comparing(GroupLag.Partition::partition, BY_NAME))
-                        .toList());
+                        .toList(),
+                counts(lag.hasQueue(), lag.getQueue()));
     }
 
     private static GroupLag.Partition partition(PartitionLag lag) {
@@ -177,7 +181,20 @@ final class GroupDescriptions {
                 time(lag.getBehindMs()),
                 text(lag.getMemberId()),
                 lag.hasProgress() ? inFlight(lag.getTopic(), lag.getProgress()) : Optional.empty(),
-                lag.hasError() ? ClientWire.decode(lag.getError()).toString() : "");
+                lag.hasError() ? ClientWire.decode(lag.getError()).toString() : "",
+                counts(lag.hasQueue(), lag.getQueue()));
+    }
+
+    private static Optional<QueueCounts> counts(boolean isQueue, io.raftlog.protocol.v1.QueueCounts counts) {
+        return isQueue
+                ? Optional.of(new QueueCounts(
+                        counts.getWaiting(),
+                        counts.getInFlight(),
+                        counts.getDelayed(),
+                        counts.getDead(),
+                        counts.getUnlisted(),
+                        counts.getDeleted()))
+                : Optional.empty();
     }
 
     static GroupRebalance rebalance(Rebalance rebalance) {

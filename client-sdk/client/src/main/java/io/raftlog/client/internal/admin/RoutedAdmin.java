@@ -5,6 +5,7 @@ import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.CompactionReport;
 import io.raftlog.client.admin.Copies;
+import io.raftlog.client.admin.DeadRecords;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupLagListing;
@@ -50,12 +51,16 @@ import io.raftlog.protocol.v1.GetGroupLagRequest;
 import io.raftlog.protocol.v1.GetNodeStatusRequest;
 import io.raftlog.protocol.v1.GetTopicDefaultsRequest;
 import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.ListDeadRecordsRequest;
 import io.raftlog.protocol.v1.ListGroupsRequest;
 import io.raftlog.protocol.v1.ListTransactionsRequest;
+import io.raftlog.protocol.v1.QueuesGrpc;
 import io.raftlog.protocol.v1.RaiseLevelRequest;
 import io.raftlog.protocol.v1.RaiseLevelResponse;
 import io.raftlog.protocol.v1.ResetOffsetsRequest;
 import io.raftlog.protocol.v1.ResetPlan;
+import io.raftlog.protocol.v1.RetryDeadRecordsRequest;
+import io.raftlog.protocol.v1.RetryDeadRecordsResponse;
 import io.raftlog.protocol.v1.TopicDefaultsResponse;
 import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.protocol.v1.TopicToReset;
@@ -299,7 +304,10 @@ public final class RoutedAdmin implements Admin {
                         GroupsGrpc.getListGroupsMethod(), ListGroupsRequest.getDefaultInstance())
                 .thenApply(response -> response.getGroupsList().stream()
                         .map(group -> new GroupListing(
-                                group.getGroupId(), GroupDescriptions.state(group.getState()), group.getMembers()))
+                                group.getGroupId(),
+                                GroupDescriptions.state(group.getState()),
+                                group.getMembers(),
+                                group.getQueue()))
                         .toList()));
     }
 
@@ -441,6 +449,44 @@ public final class RoutedAdmin implements Admin {
                         response.getApplied(),
                         GroupDescriptions.moves(response.getMovesList()),
                         Optional.of(Instant.ofEpochMilli(response.getResetAtMs())))));
+    }
+
+    @Override
+    public CompletableFuture<List<DeadRecords>> deadRecords(String queue, TopicPartition partition) {
+        return forApplications(router.metadata().topicOf(partition).thenCompose(topic -> {
+            var id = new PartitionId(topic.id(), partition.partition());
+            return router.callLeader(
+                    id,
+                    QueuesGrpc.getListDeadRecordsMethod(),
+                    ListDeadRecordsRequest.newBuilder()
+                            .setQueue(queue)
+                            .setPartition(ClientWire.encode(id))
+                            .build(),
+                    response -> response.getRangesList().stream()
+                            .map(range -> new DeadRecords(
+                                    partition,
+                                    id.topicId(),
+                                    range.getFirstOffset(),
+                                    range.getEndOffset(),
+                                    range.getDeliveries(),
+                                    range.getRejected()))
+                            .toList());
+        }));
+    }
+
+    @Override
+    public CompletableFuture<Long> retryDeadRecords(String queue, DeadRecords records) {
+        var id = new PartitionId(records.topicId(), records.partition().partition());
+        return forApplications(router.callLeader(
+                id,
+                QueuesGrpc.getRetryDeadRecordsMethod(),
+                RetryDeadRecordsRequest.newBuilder()
+                        .setQueue(queue)
+                        .setPartition(ClientWire.encode(id))
+                        .setFirstOffset(records.firstOffset())
+                        .setEndOffset(records.endOffset())
+                        .build(),
+                RetryDeadRecordsResponse::getRecords));
     }
 
     @Override

@@ -183,6 +183,15 @@ final class RoutedCopies implements Copies {
 
     @Override
     public CompletableFuture<Void> commit(String groupId, List<CommittedOffset> offsets) {
+        return commit(groupId, offsets, /* queue= */ false);
+    }
+
+    @Override
+    public CompletableFuture<Void> commitQueue(String queue, List<CommittedOffset> offsets) {
+        return commit(queue, offsets, /* queue= */ true);
+    }
+
+    private CompletableFuture<Void> commit(String groupId, List<CommittedOffset> offsets, boolean queue) {
         CommitOffsetsRequest request = CommitOffsetsRequest.newBuilder()
                 .setGroupId(groupId)
                 .addAllOffsets(offsets.stream()
@@ -195,6 +204,7 @@ final class RoutedCopies implements Copies {
                         .toList())
                 .setRewind(true)
                 .setCopies(true)
+                .setQueue(queue)
                 .build();
         return forApplications(router.callCoordinator(
                         GroupsGrpc.getCommitOffsetsMethod(),

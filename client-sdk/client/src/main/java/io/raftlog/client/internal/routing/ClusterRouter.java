@@ -292,7 +292,8 @@ public final class ClusterRouter implements AutoCloseable {
         return call(node, method, request, attemptTimeout);
     }
 
-    private <Q, A extends Message> CompletableFuture<A> call(
+    /** Sends a request that may wait at the node, without retries. */
+    public <Q, A extends Message> CompletableFuture<A> call(
             NodeAddress node, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
         return connections.to(node).call(method, request, timeout).thenApply(response -> {
             ClientWire.checkError(response);

@@ -6,6 +6,7 @@ import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupState;
 import io.raftlog.client.admin.InFlightRecord;
+import io.raftlog.client.admin.QueueCounts;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.Units;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param behindMs the time lag of the partition that is furthest behind; empty if unknown
  * @param caughtUpInMs the time that the group needs to catch up at its current pace; empty if it never will, or if that
  *     is unknown
+ * @param queue present if the group is a queue
  */
 public record GroupView(
         String groupId,
@@ -41,7 +44,8 @@ public record GroupView(
         Optional<Long> caughtUpInMs,
         List<Partition> partitions,
         List<Member> members,
-        Diagnosis why) {
+        Diagnosis why,
+        Optional<QueueCounts> queue) {
     /** A record whose processing takes longer than this counts as slow. */
     private static final Duration SLOW_THRESHOLD = Duration.ofSeconds(10);
 
@@ -65,7 +69,13 @@ public record GroupView(
             @Nullable String member,
             Optional<Long> inFlightOffset,
             Optional<Long> inFlightMs,
-            String state) {}
+            String state,
+            Optional<QueueCounts> queue) {
+        /** One of a queue's counts, as a table shows it. */
+        public String count(ToLongFunction<QueueCounts> which) {
+            return queue.map(counts -> Units.count(which.applyAsLong(counts))).orElse("unknown");
+        }
+    }
 
     /** A member's description, with the display name that tables use for it. */
     public record Member(String name, @JsonUnwrapped GroupDescription.Member member) {
@@ -123,7 +133,8 @@ public record GroupView(
                 millis(lag.caughtUpIn()),
                 partitions,
                 group.members().stream().map(Member::of).toList(),
-                why(group, lag, names));
+                lag.queue().isPresent() ? whyQueue(group, lag.queue().get()) : why(group, lag, names),
+                lag.queue());
     }
 
     private static Partition partition(
@@ -140,13 +151,18 @@ public record GroupView(
                 member,
                 lag.inFlight().map(InFlightRecord::offset),
                 millis(lag.inFlight().map(InFlightRecord::since)),
-                state(lag, member, targets.get(lag.partition()), state));
+                state(lag, member, targets.get(lag.partition()), state),
+                lag.queue());
     }
 
     private static String state(
             GroupLag.Partition lag, @Nullable String member, @Nullable String target, GroupState group) {
         if (!lag.problem().isEmpty()) {
             return lag.problem();
+        }
+        if (lag.queue().isPresent()) {
+            long lost = lag.queue().get().deleted();
+            return lost > 0 ? Units.count(lost) + " records deleted before they were finished" : "ok";
         }
         long deleted = lag.committed().isPresent()
                 ? lag.firstOffset().orElse(0) - lag.committed().getAsLong()
@@ -177,6 +193,10 @@ public record GroupView(
 
     private static String describe(InFlightRecord record) {
         return "record " + record.offset() + " in progress for " + Units.duration(record.since());
+    }
+
+    private static Diagnosis whyQueue(GroupDescription group, QueueCounts counts) {
+        return new Diagnosis(group.members().isEmpty() && counts.waiting() > 0 ? "no worker is running" : "");
     }
 
     private static Diagnosis why(GroupDescription group, GroupLag lag, Map<String, String> names) {
@@ -227,6 +247,37 @@ public record GroupView(
 
     /** Returns the lines of the text output. */
     public List<String> lines() {
+        List<String> lines = queue.map(this::queueLines).orElseGet(this::groupLines);
+        if (!why.problem().isEmpty()) {
+            lines.add("why: " + why.text());
+        }
+        return lines;
+    }
+
+    private List<String> queueLines(QueueCounts total) {
+        List<String> lines = new ArrayList<>();
+        lines.add(groupId + "   queue   " + Units.plural(members.size(), "worker") + "   " + Groups.lag(lagRecords)
+                + Groups.caughtUpIn(caughtUpInMs.map(Duration::ofMillis)));
+        Table table = new Table("TOPIC", "PARTITION", "WAITING", "IN FLIGHT", "DELAYED", "DEAD", "OLDEST", "STATE");
+        for (Partition each : partitions) {
+            table.row(
+                    each.topic(),
+                    each.partition(),
+                    each.count(QueueCounts::waiting),
+                    each.count(QueueCounts::inFlight),
+                    each.count(QueueCounts::delayed),
+                    each.count(QueueCounts::dead),
+                    Groups.duration(each.behindMs().map(Duration::ofMillis)),
+                    each.state());
+        }
+        lines.addAll(table.lines());
+        if (total.dead() > 0) {
+            lines.add("see the dead records:  " + ShellCommand.of("group dead", groupId));
+        }
+        return lines;
+    }
+
+    private List<String> groupLines() {
         List<String> lines = new ArrayList<>();
         lines.add(groupId + "   " + state + "   " + Units.plural(members.size(), "member") + "   "
                 + Groups.lag(lagRecords)
@@ -248,9 +299,6 @@ public record GroupView(
                         each.state());
             }
             lines.addAll(table.lines());
-        }
-        if (!why.problem().isEmpty()) {
-            lines.add("why: " + why.text());
         }
         return lines;
     }

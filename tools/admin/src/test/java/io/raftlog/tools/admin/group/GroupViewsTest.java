@@ -76,7 +76,8 @@ class GroupViewsTest {
                                 Optional.of(Duration.ofMillis(400)),
                                 Optional.of(A),
                                 Optional.empty(),
-                                ""),
+                                "",
+                                Optional.empty()),
                         new GroupLag.Partition(
                                 FOUR,
                                 OptionalLong.of(191_200),
@@ -86,7 +87,9 @@ class GroupViewsTest {
                                 Optional.of(Duration.ofSeconds(41)),
                                 Optional.of(C),
                                 inFlight,
-                                "")));
+                                "",
+                                Optional.empty())),
+                Optional.empty());
     }
 
     @Test
@@ -111,7 +114,7 @@ class GroupViewsTest {
                 .isEqualTo("{\"topic\":\"orders\",\"partition\":4,\"committed\":191200,\"first\":0,\"end\":199970,"
                         + "\"lag\":8770,\"behindMs\":41000,\"member\":\"bill-c\","
                         + "\"inFlightOffset\":191201,\"inFlightMs\":38000,"
-                        + "\"state\":\"SLOW: record 191201 in progress for 38.0 s\"}");
+                        + "\"state\":\"SLOW: record 191201 in progress for 38.0 s\",\"queue\":null}");
         assertThat(Json.line(view.members().get(0)))
                 .isEqualTo("{\"name\":\"bill-a\",\"memberId\":\"aaaaaaaa-0000-4000-8000-000000000000\","
                         + "\"instanceId\":\"bill-a\",\"clientId\":\"raftlog-java\",\"host\":\"10.0.0.1\",\"epoch\":7,"
@@ -169,7 +172,8 @@ class GroupViewsTest {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                "RL-2001 it has no leader");
+                "RL-2001 it has no leader",
+                Optional.empty());
         GroupView view = GroupView.of(
                 group(),
                 new GroupLag(
@@ -178,7 +182,8 @@ class GroupViewsTest {
                         OptionalLong.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        List.of(lost)));
+                        List.of(lost),
+                        Optional.empty()));
 
         assertThat(view.lines())
                 .containsExactly(

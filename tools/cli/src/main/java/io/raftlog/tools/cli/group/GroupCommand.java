@@ -25,19 +25,22 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "group",
-        description = "Show consumer groups, reset their offsets, delete them.",
+        description = "Show consumer groups and queues, reset their offsets, delete them.",
         subcommands = {
             GroupCommand.ListGroups.class,
             GroupCommand.Describe.class,
             GroupLagCommand.class,
             GroupCommand.Members.class,
             GroupCommand.History.class,
+            GroupDead.class,
+            GroupRetry.class,
+            GroupConfig.class,
             GroupResetOffsets.class,
             GroupCommand.Undo.class,
             GroupCommand.Delete.class
         })
 public final class GroupCommand {
-    @Command(name = "list", description = "List all consumer groups.")
+    @Command(name = "list", description = "List all consumer groups and queues.")
     static final class ListGroups extends Subcommand {
         @Override
         protected ExitCode run() throws Exception {
@@ -50,8 +53,12 @@ public final class GroupCommand {
         }
 
         private static List<String> table(List<GroupListing> groups) {
-            Table table = new Table("GROUP", "STATE", "MEMBERS");
-            groups.forEach(group -> table.row(Names.shellWord(group.groupId()), group.state(), group.members()));
+            Table table = new Table("GROUP", "STATE", "MEMBERS", "KIND");
+            groups.forEach(group -> table.row(
+                    Names.shellWord(group.groupId()),
+                    group.state(),
+                    group.members(),
+                    group.queue() ? "queue" : "group"));
             return table.lines();
         }
     }

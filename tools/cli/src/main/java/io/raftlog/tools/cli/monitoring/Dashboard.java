@@ -51,6 +51,11 @@ final class Dashboard {
                     "short",
                     increase("group, cause", "raftlog_group_rebalances_total"),
                     "{{group}} {{cause}}"),
+            new Panel(
+                    "Queues",
+                    "short",
+                    "max by (group, state) (sum by (node, group, state) (raftlog_queue_records{$in}))",
+                    "{{group}} {{state}}"),
             new Panel("Mirror lag, seconds", "s", "max by (topic) (raftlog_mirror_lag_seconds{$in})", "{{topic}}"),
             new Panel("Requests by result", "reqps", rate("code", "raftlog_requests_total"), "{{code}}"),
             new Panel(

@@ -63,6 +63,9 @@ import picocli.CommandLine.Parameters;
 public final class ConsumeCommand extends Subcommand {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
 
+    /** The reader of the output may be a person with a pager. */
+    private static final Duration SLOW_READER_TIMEOUT = Duration.ofDays(1);
+
     @Parameters(paramLabel = "TOPIC", description = "The topic to read.")
     String topic;
 
@@ -111,6 +114,14 @@ public final class ConsumeCommand extends Subcommand {
     String group;
 
     @Option(
+            names = "--queue",
+            paramLabel = "QUEUE",
+            description =
+                    "Read as a worker of this queue, which gives each record to one of its workers. A record is acknowledged once it is printed. --from is as with -g; -e ends when no record waits.")
+    @Nullable
+    String queue;
+
+    @Option(
             names = {"-f", "--format"},
             paramLabel = "FORMAT",
             description = "How a record is printed, as '%%t/%%p@%%o %%k=%%v\\n'. Default: '%%v\\n'.")
@@ -148,13 +159,17 @@ public final class ConsumeCommand extends Subcommand {
     @Override
     protected List<AccessCheck> permissions() {
         AccessCheck records = AccessCheck.onTopic(Operation.READ, topic);
-        return group == null ? List.of(records) : List.of(records, AccessCheck.onGroup(Operation.READ, group));
+        String name = group == null ? queue : group;
+        return name == null ? List.of(records) : List.of(records, AccessCheck.onGroup(Operation.READ, name));
     }
 
     @Override
     protected ExitCode run() throws Exception {
         RecordPrinter printer = printer();
         RecordSelector selector = new RecordSelector(registry.decoder(stdio()), RecordFilter.parse(where), this::say);
+        if (queue != null) {
+            return runInQueue(queue, selector, printer);
+        }
         if (group != null) {
             return runInGroup(group, selector, printer);
         }
@@ -188,6 +203,30 @@ public final class ConsumeCommand extends Subcommand {
                     + ", so the leaders are read; see the racks:  raftlog node list");
         }
         return client().consumer(Serdes.bytes(), Serdes.bytes()).rack(rack);
+    }
+
+    private ExitCode runInQueue(String name, RecordSelector selector, RecordPrinter printer) throws Exception {
+        if (name.isEmpty() || count < 1) {
+            throw CommandFailure.usage("--queue needs a name, and -n must be at least 1");
+        }
+        if (group != null || !partitions.isEmpty() || to != null || rack != null) {
+            throw CommandFailure.usage(
+                    "--queue cannot be combined with -g, -p, --to or --rack", "leave one of them out");
+        }
+        ConsumerBuilder<byte[], byte[]> builder = consumer()
+                .queue(name)
+                .progressTimeout(SLOW_READER_TIMEOUT)
+                .topics(Topics.find(this, topic).name())
+                .startFrom(GroupConsumeLoop.start(fromBeginning ? new LogPosition.Start() : from, name));
+        new QueueConsumeLoop(count, selector, printer, stdio().out()).run(builder, () -> exitAtEnd && isDrained(name));
+        return ExitCode.OK;
+    }
+
+    private boolean isDrained(String name) {
+        return admin().groupLag(name).join().partitions().stream()
+                .filter(each -> each.partition().topic().equals(topic))
+                .allMatch(each ->
+                        each.queue().filter(counts -> counts.waiting() == 0).isPresent());
     }
 
     private ExitCode runInGroup(String groupId, RecordSelector selector, RecordPrinter printer) throws Exception {

@@ -41,7 +41,7 @@ record GroupConsumeLoop(
             throws IOException {
         Consumer<byte[], byte[]> consumer = builder.group(group)
                 .topics(topic.name())
-                .startFrom(start())
+                .startFrom(start(from, group))
                 .commitManually()
                 .build();
         AtomicBoolean interrupted = new AtomicBoolean();
@@ -75,7 +75,7 @@ record GroupConsumeLoop(
         }
     }
 
-    private StartFrom start() {
+    static StartFrom start(LogPosition from, String group) {
         if (from instanceof LogPosition.Start) {
             return StartFrom.beginning();
         } else if (from instanceof LogPosition.End) {

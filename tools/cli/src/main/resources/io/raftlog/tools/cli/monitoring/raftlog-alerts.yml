@@ -60,6 +60,14 @@ groups:
     for: 10m
     labels: {severity: warning}
     annotations: {summary: "{{ $labels.group }} is {{ $value }} s behind on {{ $labels.topic }}, and the lag grows", run: "raftlog group describe {{ $labels.group }}"}
+  - alert: RaftlogQueueHasDeadRecords
+    expr: max by (cluster, group) (delta(raftlog_queue_records{state="dead"}[30m])) > 0
+    labels: {severity: warning}
+    annotations: {summary: "records of the queue {{ $labels.group }} have died", run: "raftlog group dead {{ $labels.group }}"}
+  - alert: RaftlogQueueLosesRecords
+    expr: max by (cluster, group, topic) (delta(raftlog_queue_deleted_records[30m])) > 0
+    labels: {severity: critical}
+    annotations: {summary: "records of {{ $labels.topic }} were deleted before the queue {{ $labels.group }} had finished them", run: "raftlog group describe {{ $labels.group }}"}
   # The lag also grows while no mirror runs, and while the source is down.
   - alert: RaftlogMirrorFallsBehind
     expr: max by (cluster, topic) (raftlog_mirror_lag_seconds) > 60

@@ -82,6 +82,10 @@ public record GroupPage(
                         .toList());
     }
 
+    public String command(String name) {
+        return ShellCommand.of(name, group.groupId()).toString();
+    }
+
     public String link(String change) {
         return Links.to("groups", group.groupId(), change);
     }

@@ -1,0 +1,235 @@
+package io.raftlog.client.internal.queue;
+
+import io.raftlog.client.ConsumerRecord;
+import io.raftlog.client.RecordHandler;
+import io.raftlog.client.internal.queue.QueueFetcher.Delivery;
+import io.raftlog.client.internal.routing.CallFailedException;
+import io.raftlog.client.internal.routing.ClientWire;
+import io.raftlog.client.internal.routing.ClusterRouter;
+import io.raftlog.common.ThrottledLog;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.v1.AcknowledgeRecordsRequest;
+import io.raftlog.protocol.v1.QueuesGrpc;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The records that a worker holds, from their delivery until their acknowledgement is confirmed. It renews their locks, and
+ * sends the acknowledgements of a partition in one request at a time.
+ */
+public final class QueueJobs {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueJobs.class);
+
+    private static final int RENEWALS_PER_LOCK = 3;
+    private static final int MAX_ENTRIES = 4_000;
+
+    /** A record that the worker holds. */
+    public static final class Job {
+        private final long startedNanos;
+        private Delivery delivery;
+        private long renewedNanos;
+
+        /** RENEW while the handler runs. */
+        private AcknowledgeRecordsRequest.Type outcome = AcknowledgeRecordsRequest.Type.TYPE_RENEW;
+
+        private Duration delay = Duration.ZERO;
+        private boolean overdue;
+
+        /** The handler's thread while it runs. Guarded by this. */
+        private @Nullable Thread thread;
+
+        private Job(Delivery delivery, long nowNanos) {
+            this.delivery = delivery;
+            this.startedNanos = nowNanos;
+            this.renewedNanos = nowNanos;
+        }
+
+        /** Runs the handler on the calling thread, which is interrupted if it exceeds the progress timeout. */
+        public <K, V> void runInterruptibly(RecordHandler<K, V> handler, ConsumerRecord<K, V> record) throws Exception {
+            attach(Thread.currentThread());
+            try {
+                handler.handle(record);
+            } finally {
+                attach(null);
+                var unused = Thread.interrupted();
+            }
+        }
+
+        private synchronized void attach(@Nullable Thread current) {
+            thread = current;
+        }
+
+        private synchronized void interrupt() {
+            Optional.ofNullable(thread).ifPresent(Thread::interrupt);
+        }
+
+        private boolean isRunning() {
+            return outcome == AcknowledgeRecordsRequest.Type.TYPE_RENEW;
+        }
+
+        private Key key() {
+            return new Key(delivery.id(), delivery.record().offset());
+        }
+    }
+
+    private record Key(PartitionId partition, long offset) {}
+
+    private record Sent(Job job, Delivery delivery, AcknowledgeRecordsRequest.Type type) {}
+
+    private final ClusterRouter router;
+    private final Executor loop;
+    private final WorkerSettings settings;
+    private final Consumer<Delivery> onAccepted;
+    private final Map<Key, Job> jobs = new LinkedHashMap<>();
+    private final Set<PartitionId> inFlight = new HashSet<>();
+    private final ThrottledLog warnings;
+    private long renewalNanos;
+    private int running;
+
+    /** The running handlers that have exceeded the progress timeout. Each takes a thread, but holds no record. */
+    private int overdue;
+
+    /** @param onAccepted receives each record whose acceptance is on disk on a majority */
+    public QueueJobs(ClusterRouter router, Executor loop, WorkerSettings settings, Consumer<Delivery> onAccepted) {
+        this.router = router;
+        this.loop = loop;
+        this.settings = settings;
+        this.onAccepted = onAccepted;
+        this.warnings = new ThrottledLog(LOG::warn, router.clock()::nanoTime);
+    }
+
+    public int running() {
+        return running;
+    }
+
+    /** Whether the worker holds no record. */
+    public boolean isEmpty() {
+        return jobs.isEmpty() && running == overdue;
+    }
+
+    /** Returns the job to run. It is empty if the worker has that job already, and a new leader has delivered it again. */
+    public Optional<Job> add(Delivery delivery, Duration lock, long nowNanos) {
+        renewalNanos = lock.toNanos() / RENEWALS_PER_LOCK;
+        var job = new Job(delivery, nowNanos);
+        Job held = jobs.get(job.key());
+        if (held != null && delivery.count() > held.delivery.count() && delivery.retries() == held.delivery.retries()) {
+            held.delivery = delivery;
+            held.renewedNanos = nowNanos;
+            return Optional.empty();
+        }
+        jobs.put(job.key(), job);
+        running++;
+        return Optional.of(job);
+    }
+
+    /** @param delay how long a released record waits */
+    public void finish(Job job, AcknowledgeRecordsRequest.Type outcome, Duration delay) {
+        job.outcome = outcome;
+        job.delay = delay;
+        running--;
+        if (job.overdue) {
+            overdue--;
+            jobs.putIfAbsent(job.key(), job);
+        }
+    }
+
+    /** Sends the acknowledgements and the renewals that are due. */
+    public void tick(long nowNanos) {
+        jobs.values().removeIf(job -> abandonIfOverdue(job, nowNanos));
+        Map<PartitionId, List<Sent>> due = new HashMap<>();
+        for (Job job : jobs.values()) {
+            boolean renews = nowNanos - job.renewedNanos >= renewalNanos;
+            if ((renews || !job.isRunning()) && !inFlight.contains(job.delivery.id())) {
+                List<Sent> entries = due.computeIfAbsent(job.delivery.id(), first -> new ArrayList<>());
+                if (entries.size() < MAX_ENTRIES) {
+                    entries.add(new Sent(job, job.delivery, job.outcome));
+                    job.renewedNanos = nowNanos;
+                }
+            }
+        }
+        due.forEach(this::send);
+    }
+
+    private boolean abandonIfOverdue(Job job, long nowNanos) {
+        if (!job.isRunning()
+                || Duration.ofNanos(nowNanos - job.startedNanos).compareTo(settings.progressTimeout()) < 0) {
+            return false;
+        }
+        LOG.warn(
+                "the handler of {}@{} in queue {} is interrupted after {}; if jobs take longer, raise progressTimeout",
+                job.delivery.partition(),
+                job.delivery.record().offset(),
+                settings.queue(),
+                settings.progressTimeout());
+        job.overdue = true;
+        overdue++;
+        job.interrupt();
+        return true;
+    }
+
+    private void send(PartitionId partition, List<Sent> entries) {
+        var request = AcknowledgeRecordsRequest.newBuilder()
+                .setQueue(settings.queue())
+                .setMemberId(ByteStrings.of(settings.memberId()))
+                .setPartition(ClientWire.encode(partition));
+        entries.forEach(sent -> request.addEntriesBuilder()
+                .setOffset(sent.delivery().record().offset())
+                .setType(sent.type())
+                .setCount(sent.delivery().count())
+                .setDelayMs(sent.job().delay.toMillis()));
+        inFlight.add(partition);
+        router.callLeader(
+                        partition,
+                        QueuesGrpc.getAcknowledgeRecordsMethod(),
+                        request.build(),
+                        response -> Set.copyOf(response.getRefusedList()))
+                .whenCompleteAsync(
+                        (refused, thrown) -> {
+                            inFlight.remove(partition);
+                            for (int i = 0; i < entries.size(); i++) {
+                                settle(
+                                        entries.get(i),
+                                        thrown != null
+                                                ? CallFailedException.failureOf(thrown)
+                                                        .toString()
+                                                : refused.contains(i)
+                                                        ? "its lock has expired, or its leader has changed"
+                                                        : "");
+                            }
+                        },
+                        loop);
+    }
+
+    /** @param problem why the entry is not confirmed; empty if it is */
+    private void settle(Sent sent, String problem) {
+        Job job = sent.job();
+        boolean wasDeliveredAgain = job.delivery.count() != sent.delivery().count();
+        if (sent.type() == AcknowledgeRecordsRequest.Type.TYPE_RENEW || (wasDeliveredAgain && !problem.isEmpty())) {
+            return;
+        }
+        jobs.remove(job.key(), job);
+        if (!problem.isEmpty()) {
+            Delivery delivery = sent.delivery();
+            warnings.log(
+                    "acknowledgement",
+                    delivery.partition().toString(),
+                    () -> "queue " + settings.queue() + " may deliver " + delivery.partition() + "@"
+                            + delivery.record().offset() + " again: " + problem);
+        } else if (sent.type() == AcknowledgeRecordsRequest.Type.TYPE_ACCEPT) {
+            onAccepted.accept(sent.delivery());
+        }
+    }
+}

@@ -1,0 +1,49 @@
+package io.raftlog.tools.cli.group;
+
+import io.raftlog.client.admin.Copies;
+import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.cli.command.ChangingSubcommand;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "config",
+        description = "Show or change the settings of a group or a queue. It need not exist yet.",
+        footer = {
+            "",
+            "The settings are Kafka's group settings, and share.delivery.delay.ms, which is a queue's fixed delay."
+        })
+final class GroupConfig extends ChangingSubcommand {
+    @Parameters(paramLabel = "GROUP", description = "The group id.")
+    String group;
+
+    @Option(names = "--set", paramLabel = "KEY=VALUE", description = "Set a value.")
+    Map<String, String> set = new HashMap<>();
+
+    @Option(names = "--unset", paramLabel = "KEY", description = "Return a setting to its default.")
+    List<String> unset = List.of();
+
+    @Override
+    protected ExitCode run() throws Exception {
+        Copies copies = admin().copies();
+        Map<String, String> configs = new TreeMap<>(await(copies.groupConfigs()).getOrDefault(group, Map.of()));
+        if (!set.isEmpty() || !unset.isEmpty()) {
+            unset.forEach(configs::remove);
+            configs.putAll(set);
+            await(copies.setGroupConfigs(group, configs));
+        }
+        output().print(
+                        configs,
+                        all -> all.isEmpty()
+                                ? List.of("all settings have their defaults")
+                                : all.entrySet().stream()
+                                        .map(each -> each.getKey() + "=" + each.getValue())
+                                        .toList());
+        return ExitCode.OK;
+    }
+}
