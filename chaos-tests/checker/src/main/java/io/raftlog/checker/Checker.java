@@ -40,6 +40,7 @@ public final class Checker {
             new DualOwnership(),
             new GroupSkips(),
             new ResumeSkips(),
+            new QueueDeliveries(),
             new Availability(),
             new StuckOperations(),
             new UnexpectedErrors());

@@ -149,7 +149,7 @@ public record RaftlogLibrary(
         return committed;
     }
 
-    private static ReadRecord read(ConsumerRecord<byte[], byte[]> record) {
+    static ReadRecord read(ConsumerRecord<?, ?> record) {
         return new ReadRecord(
                 record.topicPartition(), record.offset(), record.keyBytes(), record.valueBytes(), record.headers());
     }

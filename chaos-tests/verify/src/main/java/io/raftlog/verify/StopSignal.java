@@ -16,7 +16,7 @@ public final class StopSignal {
         latch.countDown();
     }
 
-    boolean requested() {
+    public boolean requested() {
         return latch.getCount() == 0;
     }
 

@@ -36,6 +36,7 @@ public final class Verification {
     static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(2);
 
     private final ClientLibrary clients;
+    private final WorkloadClient.Factory extra;
 
     /**
      * The testbed, or empty for an external cluster. Without a testbed, no faults are injected and only the history is
@@ -54,11 +55,13 @@ public final class Verification {
 
     private Verification(
             ClientLibrary clients,
+            WorkloadClient.Factory extra,
             Optional<Testbed> testbed,
             Optional<Migration> migration,
             VerifyPlan plan,
             Consumer<String> progress) {
         this.clients = clients;
+        this.extra = extra;
         this.migration = migration;
         this.testbed = testbed;
         this.plan = plan;
@@ -74,7 +77,18 @@ public final class Verification {
      */
     public static VerifyResult run(Testbed testbed, ClientLibrary clients, VerifyPlan plan, Consumer<String> progress)
             throws IOException, InterruptedException {
-        return run(clients, Optional.of(testbed), RECOVERY_TIMEOUT, plan, progress);
+        return run(testbed, clients, WorkloadClient.Factory.NONE, plan, progress);
+    }
+
+    /** Verifies a cluster on this machine with additional clients. */
+    public static VerifyResult run(
+            Testbed testbed,
+            ClientLibrary clients,
+            WorkloadClient.Factory extra,
+            VerifyPlan plan,
+            Consumer<String> progress)
+            throws IOException, InterruptedException {
+        return run(clients, extra, Optional.of(testbed), RECOVERY_TIMEOUT, plan, progress);
     }
 
     /** Verifies a cluster on this machine with raftlog's own client library. */
@@ -93,7 +107,14 @@ public final class Verification {
             throws IOException, InterruptedException {
         ReportFolder report = ReportFolder.create(plan.report());
         migration.prepare();
-        return new Verification(clients, Optional.of(target), Optional.of(migration), plan, progress).run(report);
+        return new Verification(
+                        clients,
+                        WorkloadClient.Factory.NONE,
+                        Optional.of(target),
+                        Optional.of(migration),
+                        plan,
+                        progress)
+                .run(report);
     }
 
     /**
@@ -103,11 +124,12 @@ public final class Verification {
      */
     public static VerifyResult run(ClientLibrary clients, Duration timeout, VerifyPlan plan, Consumer<String> progress)
             throws IOException, InterruptedException {
-        return run(clients, Optional.empty(), timeout, plan, progress);
+        return run(clients, WorkloadClient.Factory.NONE, Optional.empty(), timeout, plan, progress);
     }
 
     private static VerifyResult run(
             ClientLibrary clients,
+            WorkloadClient.Factory extra,
             Optional<Testbed> testbed,
             Duration timeout,
             VerifyPlan plan,
@@ -116,7 +138,7 @@ public final class Verification {
         ReportFolder report = ReportFolder.create(plan.report());
         createTopics(clients, testbed, plan.workload(), timeout);
         // The run's clock starts here: all reported times are relative to this moment.
-        return new Verification(clients, testbed, Optional.empty(), plan, progress).run(report);
+        return new Verification(clients, extra, testbed, Optional.empty(), plan, progress).run(report);
     }
 
     /** Creates the workload's topics, and waits until they are healthy. */
@@ -139,7 +161,7 @@ public final class Verification {
             WorkloadJournal journal = new WorkloadJournal(recorder, counters);
             try (Workload workload = migration.isPresent()
                     ? Workload.portable(clients, plan.workload(), journal, 0)
-                    : Workload.complete(clients, testbed.map(Testbed::cluster), plan.workload(), journal)) {
+                    : Workload.complete(clients, testbed.map(Testbed::cluster), extra, plan.workload(), journal)) {
                 faults.addAll(
                         migration.isPresent()
                                 ? moveAndRunWorkload(migration.get(), workload, journal)

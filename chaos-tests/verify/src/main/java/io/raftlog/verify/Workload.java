@@ -43,9 +43,14 @@ final class Workload implements AutoCloseable {
      * @param cluster empty for an external cluster
      */
     static Workload complete(
-            ClientLibrary library, Optional<LocalCluster> cluster, WorkloadPlan plan, WorkloadJournal journal) {
+            ClientLibrary library,
+            Optional<LocalCluster> cluster,
+            WorkloadClient.Factory extra,
+            WorkloadPlan plan,
+            WorkloadJournal journal) {
         Workload workload = portable(library, plan, journal, 0);
         library.ownWorkloads(plan, journal, workload.stop).forEach(workload::add);
+        extra.create(plan, journal, workload.stop).forEach(workload::add);
         if (plan.churn()) {
             workload.add(new ChurnWorkload(cluster.orElseThrow(), plan, journal, workload.stop));
         }

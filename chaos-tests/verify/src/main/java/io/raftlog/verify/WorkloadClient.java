@@ -1,7 +1,16 @@
 package io.raftlog.verify;
 
+import java.util.List;
+
 /** A client of the workload. It is restarted after failures until the workload is over. */
 public interface WorkloadClient {
+    /** Creates the clients that an option adds to a run. */
+    interface Factory {
+        Factory NONE = (plan, journal, stop) -> List.of();
+
+        List<WorkloadClient> create(WorkloadPlan plan, WorkloadJournal journal, StopSignal stop);
+    }
+
     /** The client's name, which is part of its thread's name. */
     String name();
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread.
  */
 final class FactsBuilder {
-    private static final Set<String> READING = Set.of("poll", "txn", "final");
+    private static final Set<String> READING = Set.of("poll", "txn", "final", "acquire");
 
     private final History history;
     private final ToLongFunction<String> logStart;

@@ -21,6 +21,7 @@ import io.raftlog.verify.WorkloadPlan;
 import io.raftlog.verify.WorkloadUser;
 import io.raftlog.verify.kafka.KafkaCluster;
 import io.raftlog.verify.kafka.KafkaLibrary;
+import io.raftlog.verify.kafka.ShareWorkload;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -123,6 +124,11 @@ public final class VerifyCommand extends Subcommand {
     boolean secure;
 
     @Option(
+            names = "--queue",
+            description = "Add a queue, which workers of both client libraries share. Some of its jobs fail.")
+    boolean queue;
+
+    @Option(
             names = "--upgrade-from",
             paramLabel = "DIST",
             description =
@@ -199,6 +205,10 @@ public final class VerifyCommand extends Subcommand {
             throw CommandFailure.usage("--mirror cannot be combined with --faults, --secure, --upgrade-from,"
                     + " --client raftlog or --bootstrap-server");
         }
+        if (queue && (secure || mirror != null || upgradeFrom != null || global().bootstrapServers != null)) {
+            throw CommandFailure.usage(
+                    "--queue cannot be combined with --secure, --mirror, --upgrade-from or --bootstrap-server");
+        }
         // Turn logging off if Kafka's client is used, because it logs errors during ordinary rebalances.
         boolean withKafka =
                 client == WorkloadClient.KAFKA || (global().bootstrapServers == null && upgradeFrom == null);
@@ -258,7 +268,9 @@ public final class VerifyCommand extends Subcommand {
             ClientLibrary clients = client == WorkloadClient.KAFKA
                     ? kafka
                     : new RaftlogLibrary(user.clientConfig(), kafka.transactionalSenders(), consumerRacks);
-            return Verification.run(testbed, clients, plan, progress());
+            return queue
+                    ? Verification.run(testbed, clients, ShareWorkload.besideSdk(cluster), plan, progress())
+                    : Verification.run(testbed, clients, plan, progress());
         });
     }
 
@@ -397,7 +409,7 @@ public final class VerifyCommand extends Subcommand {
                 + (nodes == null ? "" : " --nodes " + nodes)
                 + (racks == 0 ? "" : " --racks " + racks)
                 + (partitions == null ? "" : " --partitions " + partitions)
-                + (secure ? " --secure" : "")
+                + (secure ? " --secure" : "") + (queue ? " --queue" : "")
                 + (faults == null ? "" : " --faults " + faults)
                 + (client == WorkloadClient.KAFKA ? " --client kafka" : "")
                 + (mirror == null ? "" : (" --mirror " + mirror).stripTrailing())
