@@ -13,6 +13,7 @@ import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.QueuesGrpc;
 import io.raftlog.protocol.v1.SecurityGrpc;
 import io.raftlog.protocol.v1.TransactionsGrpc;
 import java.util.ArrayList;
@@ -47,6 +48,7 @@ record GrpcGrammar(Role role, Choices choices) {
                         ClusterGrpc.getServiceDescriptor(),
                         GroupsGrpc.getServiceDescriptor(),
                         TransactionsGrpc.getServiceDescriptor(),
+                        QueuesGrpc.getServiceDescriptor(),
                         SecurityGrpc.getServiceDescriptor())
                 .flatMap(service -> service.getMethods().stream())
                 .forEach(method -> METHODS.put(proto(method).getName(), method));
@@ -64,9 +66,16 @@ record GrpcGrammar(Role role, Choices choices) {
         List<String> security = SecurityGrpc.getServiceDescriptor().getMethods().stream()
                 .map(method -> proto(method).getName())
                 .toList();
-        List<String> ofBackups = List.of("AwaitMarkers", "HoldTransactions");
+        List<String> later = List.of(
+                "AwaitMarkers",
+                "HoldTransactions",
+                "QueueHeartbeat",
+                "AcquireRecords",
+                "AcknowledgeRecords",
+                "ListDeadRecords",
+                "RetryDeadRecords");
         for (String method : METHODS.keySet()) {
-            if (!security.contains(method) && !ofBackups.contains(method)) {
+            if (!security.contains(method) && !later.contains(method)) {
                 templates.add(template(method, method, predecessors(method), Role.MEMBER));
             }
         }
@@ -77,7 +86,7 @@ record GrpcGrammar(Role role, Choices choices) {
         templates.add(template("GroupHeartbeat+", "GroupHeartbeat", List.of("GroupHeartbeat"), Role.MEMBER));
         templates.add(template("CommitOffsets-", "CommitOffsets", List.of(), Role.STANDALONE));
         // A saved recipe selects a template by its index, so new templates come last.
-        Stream.concat(security.stream(), ofBackups.stream())
+        Stream.concat(security.stream(), later.stream())
                 .forEach(method -> templates.add(template(method, method, predecessors(method), Role.MEMBER)));
         return templates;
     }
@@ -91,6 +100,10 @@ record GrpcGrammar(Role role, Choices choices) {
             case "ResetOffsets" -> List.of("CommitOffsets-");
             case "UndoReset", "DeleteGroup" -> List.of("CommitOffsets-", "ResetOffsets");
             case "AbortTransaction", "ListTransactions" -> List.of("BeginTransaction", "Produce+");
+            case "AcquireRecords" -> List.of("Produce", "QueueHeartbeat");
+            case "AcknowledgeRecords" -> List.of("Produce", "QueueHeartbeat", "AcquireRecords");
+            case "ListDeadRecords", "RetryDeadRecords" ->
+                List.of("Produce", "QueueHeartbeat", "AcquireRecords", "AcknowledgeRecords");
             case "Fetch", "TrimPartition" -> List.of("Produce");
             case "AlterUser", "DeleteUser", "ListUsers", "ListAcls", "ExplainAccess" -> List.of("CreateUser");
             default -> List.of();
@@ -115,7 +128,8 @@ record GrpcGrammar(Role role, Choices choices) {
             case "member_epoch" -> Symbol.MEMBER_EPOCH.placeholder();
             case "producer_id" -> (long) Symbol.PRODUCER_ID.placeholder();
             case "producer_epoch" -> Symbol.PRODUCER_EPOCH.placeholder();
-            case "offset", "before_offset" -> (long) Symbol.OFFSET.placeholder();
+            case "offset", "before_offset" ->
+                field.getFullName().contains("AcknowledgeRecords") ? 0L : (long) Symbol.OFFSET.placeholder();
             case "transactional_id" ->
                 message.equals("ProduceRequest") && !transactional
                         ? ""
@@ -135,6 +149,9 @@ record GrpcGrammar(Role role, Choices choices) {
             case "unset_configs" -> ProtoGenerator.ABSENT;
             case "key" -> field.getFullName().contains("GroupConfigs") ? "consumer.session.timeout.ms" : null;
             case "apply" -> true;
+            case "queue" -> field.getJavaType() == FieldDescriptor.JavaType.STRING ? Vocabulary.GROUP : false;
+            case "start" -> message.equals("QueueHeartbeatRequest") ? ProtoGenerator.ABSENT : null;
+            case "max_records" -> 10;
             default -> usualInSecurity(field);
         };
     }

@@ -41,14 +41,20 @@ record KafkaGrammar(ApiKeys api, boolean followUp, Choices choices) {
 
     private static List<Template> templates() {
         List<Template> templates = new ArrayList<>();
+        // A saved recipe selects a template by its index, so new templates come last.
+        List<Template> later = new ArrayList<>();
         for (ApiKeys api : ApiKeys.brokerApis()) {
             templates.add(
                     new Template(api.name, List.of(), choices -> new KafkaGrammar(api, false, choices).request()));
             if (!predecessors(api).isEmpty()) {
-                templates.add(new Template(
-                        api.name + NEXT, predecessors(api), choices -> new KafkaGrammar(api, true, choices).request()));
+                (api.name.contains("Share") ? later : templates)
+                        .add(new Template(
+                                api.name + NEXT,
+                                predecessors(api),
+                                choices -> new KafkaGrammar(api, true, choices).request()));
             }
         }
+        templates.addAll(later);
         return templates;
     }
 
@@ -71,6 +77,9 @@ record KafkaGrammar(ApiKeys api, boolean followUp, Choices choices) {
                 List.of("JoinGroup", "SyncGroup+");
             case OFFSET_FETCH, OFFSET_DELETE, DELETE_GROUPS -> List.of("OffsetCommit");
             case CONSUMER_GROUP_HEARTBEAT, CONSUMER_GROUP_DESCRIBE -> List.of("ConsumerGroupHeartbeat");
+            case SHARE_GROUP_HEARTBEAT, SHARE_GROUP_DESCRIBE -> List.of("ShareGroupHeartbeat");
+            case DESCRIBE_SHARE_GROUP_OFFSETS, DELETE_SHARE_GROUP_OFFSETS -> List.of("AlterShareGroupOffsets");
+            case SHARE_FETCH, SHARE_ACKNOWLEDGE -> List.of("Produce", "AlterShareGroupOffsets", "ShareFetch");
             case STREAMS_GROUP_HEARTBEAT, STREAMS_GROUP_DESCRIBE -> List.of("StreamsGroupHeartbeat");
             default -> List.of();
         };
@@ -184,6 +193,7 @@ record KafkaGrammar(ApiKeys api, boolean followUp, Choices choices) {
         return switch (name) {
             case "forgotten_topics_data", "copartition_groups", "state_changelog_topics", "source_topic_regex" -> true;
             case "warmup_tasks" -> true;
+            case "acknowledgement_batches" -> !followUp;
             case "assignments" -> api != ApiKeys.SYNC_GROUP;
             // A joining member must not report any owned partitions.
             case "topic_partitions" -> api == ApiKeys.CONSUMER_GROUP_HEARTBEAT && !followUp;
@@ -200,7 +210,8 @@ record KafkaGrammar(ApiKeys api, boolean followUp, Choices choices) {
                 isMember() ? Symbol.MEMBER_EPOCH.placeholder() : -1;
             case "member_epoch" -> api == ApiKeys.OFFSET_FETCH ? -1 : known(Symbol.MEMBER_EPOCH, 0);
             case "session_id" -> known(Symbol.SESSION_ID, 0);
-            case "session_epoch" -> followUp ? 1 : 0;
+            case "session_epoch", "share_session_epoch" -> followUp ? 1 : 0;
+            case "max_records", "acknowledge_types" -> 1;
             case "fetch_offset", "offset" -> known(Symbol.OFFSET, 0);
             case "num_partitions", "replication_factor", "broker_id", "broker_ids", "replicas", "endpoint_type" -> 1;
             case "resource_type", "resource_types", "count" -> 2;
@@ -214,7 +225,9 @@ record KafkaGrammar(ApiKeys api, boolean followUp, Choices choices) {
     }
 
     private boolean isMember() {
-        return api.name.endsWith("GroupHeartbeat") || (followUp && api != ApiKeys.TXN_OFFSET_COMMIT);
+        return api.name.endsWith("GroupHeartbeat")
+                || api == ApiKeys.SHARE_FETCH
+                || (followUp && api != ApiKeys.TXN_OFFSET_COMMIT);
     }
 
     private String string(String parent, String name) {

@@ -25,9 +25,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -108,6 +110,9 @@ class MirrorTest {
         trim("codecs", 7);
         var committed = Map.of(new TopicPartition("payments", 1), new OffsetAndMetadata(9, Optional.of(0), "a note"));
         admin.alterConsumerGroupOffsets("audit", committed).all().get();
+        admin.alterShareGroupOffsets("workers", Map.of(new TopicPartition("payments", 1), 4L))
+                .all()
+                .get();
         String topics = from("codecs,stamped,payments,compacted");
 
         Commands.Command first = commands.start("mirror --apply" + topics).awaitOutput("in sync");
@@ -134,6 +139,12 @@ class MirrorTest {
                             .partitionsToOffsetAndMetadata()
                             .get())
                     .containsExactly(Map.entry(new TopicPartition("payments", 1), new OffsetAndMetadata(9, "a note")));
+            assertThat(target.listShareGroupOffsets(Map.of("workers", new ListShareGroupOffsetsSpec()))
+                            .partitionsToOffsetInfo("workers")
+                            .get()
+                            .values())
+                    .map(SharePartitionOffsetInfo::startOffset)
+                    .containsExactly(4L);
             assertThatThrownBy(producer.send(new ProducerRecord<>("codecs", "foreign"))::get)
                     .hasCauseInstanceOf(PolicyViolationException.class)
                     .hasMessageContaining("raftlog mirror promote");

@@ -2,7 +2,10 @@ package io.raftlog.kafka;
 
 import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.QueueCounts;
 import io.raftlog.common.JavaProgram;
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
@@ -161,6 +164,27 @@ class RealProgramsTest {
         assertThat(partitions(raftlog, "output"))
                 .map(partition -> partition.replicas().stream().map(Node::id).toList())
                 .containsExactly(List.of(3, 2, 1), List.of(4, 3, 2), List.of(1, 4, 3));
+    }
+
+    @Test
+    void springsShareListenerAcceptsItsJobsAndRejectsOneThatFails(RaftlogClient client) throws Exception {
+        client.admin().createTopic(io.raftlog.client.admin.NewTopic.of("jobs")).get();
+        client.admin()
+                .copies()
+                .setGroupConfigs("workers", Map.of("share.auto.offset.reset", "earliest"))
+                .get();
+        IntStream.range(0, 100)
+                .forEach(job -> producer.send(new ProducerRecord<>("jobs", job == 7 ? "poison" : "job")));
+        producer.flush();
+
+        try (Application spring = Programs.java("spring", "io.raftlog.programs.SpringJobs", raftlog.servers())) {
+            await().atMost(KafkaClients.DEADLINE)
+                    .failFast(spring::assertRunning)
+                    .ignoreExceptions()
+                    .untilAsserted(() -> assertThat(
+                                    client.admin().groupLag("workers").get().queue())
+                            .contains(new QueueCounts(0, 0, 0, 1, 0, 0)));
+        }
     }
 
     @Test

@@ -7,7 +7,6 @@ import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData.EntityData;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData.EntryData;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData.OpData;
-import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialDeletion;
 import org.apache.kafka.common.message.CreateAclsRequestData;
@@ -15,14 +14,11 @@ import org.apache.kafka.common.message.CreateAclsRequestData.AclCreation;
 import org.apache.kafka.common.message.CreateDelegationTokenRequestData;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsRequestData.DeleteAclsFilter;
-import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DeleteShareGroupStateRequestData;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData.ComponentData;
 import org.apache.kafka.common.message.DescribeDelegationTokenRequestData;
-import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
-import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData.UserName;
 import org.apache.kafka.common.message.ExpireDelegationTokenRequestData;
@@ -32,10 +28,6 @@ import org.apache.kafka.common.message.ReadShareGroupStateSummaryRequestData;
 import org.apache.kafka.common.message.RenewDelegationTokenRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
-import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
-import org.apache.kafka.common.message.ShareFetchRequestData;
-import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
-import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.WriteShareGroupStateRequestData;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
@@ -51,7 +43,7 @@ final class AbsentFeatureScenarios {
         accessRules(s);
         users(s);
         quotas(s);
-        shareGroups(s);
+        shareCoordinator(s);
     }
 
     private static void accessRules(Session s) {
@@ -124,16 +116,8 @@ final class AbsentFeatureScenarios {
                                         .setValue(1_000))))));
     }
 
-    private static void shareGroups(Session s) {
+    private static void shareCoordinator(Session s) {
         String group = s.name("g");
-        s.send(new ShareGroupHeartbeatRequestData().setGroupId(group));
-        s.send(new ShareGroupDescribeRequestData().setGroupIds(List.of(group)));
-        s.send(new ShareFetchRequestData().setGroupId(group));
-        s.send(new ShareAcknowledgeRequestData().setGroupId(group));
-        s.send(new DescribeShareGroupOffsetsRequestData()
-                .setGroups(List.of(new DescribeShareGroupOffsetsRequestGroup().setGroupId(group))));
-        s.send(new AlterShareGroupOffsetsRequestData().setGroupId(group));
-        s.send(new DeleteShareGroupOffsetsRequestData().setGroupId(group));
         s.send(new InitializeShareGroupStateRequestData().setGroupId(group));
         s.send(new ReadShareGroupStateRequestData().setGroupId(group));
         s.send(new WriteShareGroupStateRequestData().setGroupId(group));

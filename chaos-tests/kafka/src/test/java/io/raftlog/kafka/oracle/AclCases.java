@@ -51,6 +51,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.compress.Compression;
@@ -153,6 +154,11 @@ final class AclCases {
     private static final List<Integer> PARTITION_0 = List.of(0);
     private static final List<String> GROUPS = List.of(GROUP, OTHER_GROUP);
 
+    private static final String SHARE_MEMBER = new Uuid(1, 2).toString();
+
+    /** The queues that exist from the start. A reset would disturb their sessions. */
+    static final List<String> FETCHED_QUEUES = List.of("fetching", "acknowledging");
+
     private AclCases() {}
 
     /** Returns the cases of a request. Throws unless each of its versions has one, so that none goes uncompared. */
@@ -213,21 +219,6 @@ final class AclCases {
             case RENEW_DELEGATION_TOKEN -> ofTokens(b -> new RenewDelegationTokenRequestData());
             case EXPIRE_DELEGATION_TOKEN -> ofTokens(b -> new ExpireDelegationTokenRequestData());
             case DESCRIBE_DELEGATION_TOKEN -> ofTokens(b -> new DescribeDelegationTokenRequestData().setOwners(null));
-            case SHARE_GROUP_HEARTBEAT ->
-                ofShareGroups(b -> new ShareGroupHeartbeatRequestData()
-                        .setGroupId(GROUP)
-                        .setMemberId("member")
-                        .setSubscribedTopicNames(List.of(TOPIC)));
-            case SHARE_GROUP_DESCRIBE -> ofShareGroups(b -> new ShareGroupDescribeRequestData().setGroupIds(GROUPS));
-            case SHARE_FETCH -> ofShareGroups(b -> new ShareFetchRequestData().setGroupId(GROUP));
-            case SHARE_ACKNOWLEDGE -> ofShareGroups(b -> new ShareAcknowledgeRequestData().setGroupId(GROUP));
-            case DESCRIBE_SHARE_GROUP_OFFSETS ->
-                ofShareGroups(b -> new DescribeShareGroupOffsetsRequestData()
-                        .setGroups(List.of(new DescribeShareGroupOffsetsRequestGroup().setGroupId(GROUP))));
-            case ALTER_SHARE_GROUP_OFFSETS ->
-                ofShareGroups(b -> new AlterShareGroupOffsetsRequestData().setGroupId(GROUP));
-            case DELETE_SHARE_GROUP_OFFSETS ->
-                ofShareGroups(b -> new DeleteShareGroupOffsetsRequestData().setGroupId(GROUP));
             case INITIALIZE_SHARE_GROUP_STATE ->
                 ofBrokers(b -> new InitializeShareGroupStateRequestData()
                         .setGroupId(GROUP)
@@ -258,7 +249,7 @@ final class AclCases {
                         .setTopics(List.of(new ReadShareGroupStateSummaryRequestData.ReadStateSummaryData()
                                 .setTopicId(b.id(TOPIC))
                                 .setPartitions(List.of(new ReadShareGroupStateSummaryRequestData.PartitionData())))));
-            default -> records(api);
+            default -> queues(api);
         };
     }
 
@@ -266,8 +257,104 @@ final class AclCases {
         return List.of(sending(request).gets(Errors.DELEGATION_TOKEN_AUTH_DISABLED));
     }
 
-    private static List<AclCase> ofShareGroups(Function<SecuredBroker, ApiMessage> request) {
-        return List.of(sending(request).gets(Errors.UNSUPPORTED_VERSION));
+    /** Each case has a group of its own, so that none depends on what another has left behind. */
+    private static List<AclCase> queues(ApiKeys api) {
+        return switch (api) {
+            case SHARE_GROUP_HEARTBEAT ->
+                List.of(sending(b -> shareJoin("new-workers"), group(READ, "new-workers"), topic(DESCRIBE)));
+            case SHARE_GROUP_DESCRIBE ->
+                List.of(sending(
+                        b -> new ShareGroupDescribeRequestData()
+                                .setGroupIds(List.of(queue(b, "described"), OTHER_GROUP))
+                                .setIncludeAuthorizedOperations(true),
+                        group(DESCRIBE, "described")));
+            case SHARE_FETCH -> List.of(sending(b -> shareFetch(b, "fetching"), group(READ, "fetching"), topic(READ)));
+            case SHARE_ACKNOWLEDGE ->
+                List.of(sending(
+                        b -> {
+                            b.user.send(shareFetch(b, "acknowledging"), 1);
+                            var request = new ShareAcknowledgeRequestData()
+                                    .setGroupId("acknowledging")
+                                    .setMemberId(SHARE_MEMBER)
+                                    .setShareSessionEpoch(1);
+                            var acknowledged =
+                                    new ShareAcknowledgeRequestData.AcknowledgeTopic().setTopicId(b.id(TOPIC));
+                            acknowledged
+                                    .partitions()
+                                    .add(new ShareAcknowledgeRequestData.AcknowledgePartition()
+                                            .setAcknowledgementBatches(
+                                                    List.of(new ShareAcknowledgeRequestData.AcknowledgementBatch()
+                                                            .setFirstOffset(99)
+                                                            .setLastOffset(99)
+                                                            .setAcknowledgeTypes(List.of((byte) 1)))));
+                            request.topics().add(acknowledged);
+                            return request;
+                        },
+                        group(READ, "acknowledging"),
+                        topic(READ)));
+            case DESCRIBE_SHARE_GROUP_OFFSETS ->
+                List.of(sending(
+                        b -> new DescribeShareGroupOffsetsRequestData()
+                                .setGroups(List.of(new DescribeShareGroupOffsetsRequestGroup()
+                                        .setGroupId(queue(b, "listed"))
+                                        .setTopics(topics(name ->
+                                                new DescribeShareGroupOffsetsRequestData
+                                                                .DescribeShareGroupOffsetsRequestTopic()
+                                                        .setTopicName(name)
+                                                        .setPartitions(PARTITION_0))))),
+                        group(DESCRIBE, "listed"),
+                        topic(DESCRIBE)));
+            case ALTER_SHARE_GROUP_OFFSETS ->
+                List.of(sending(b -> alterQueue("altered"), group(READ, "altered"), topic(READ)));
+            case DELETE_SHARE_GROUP_OFFSETS ->
+                List.of(sending(
+                        b -> new DeleteShareGroupOffsetsRequestData()
+                                .setGroupId(queue(b, "emptied"))
+                                .setTopics(List.of(
+                                        new DeleteShareGroupOffsetsRequestData.DeleteShareGroupOffsetsRequestTopic()
+                                                .setTopicName(TOPIC))),
+                        group(DELETE, "emptied"),
+                        topic(READ)));
+            default -> records(api);
+        };
+    }
+
+    private static ApiMessage shareJoin(String group) {
+        return new ShareGroupHeartbeatRequestData()
+                .setGroupId(group)
+                .setMemberId(SHARE_MEMBER)
+                .setSubscribedTopicNames(List.of(TOPIC));
+    }
+
+    private static ApiMessage shareFetch(SecuredBroker b, String group) {
+        var request = new ShareFetchRequestData()
+                .setGroupId(group)
+                .setMemberId(SHARE_MEMBER)
+                .setMaxRecords(1)
+                .setBatchSize(1)
+                .setMaxBytes(1 << 20)
+                .setMinBytes(1)
+                .setMaxWaitMs(100);
+        var fetched = new ShareFetchRequestData.FetchTopic().setTopicId(b.id(TOPIC));
+        fetched.partitions().add(new ShareFetchRequestData.FetchPartition());
+        request.topics().add(fetched);
+        return request;
+    }
+
+    /** Creates or resets a queue, and returns its name. */
+    private static String queue(SecuredBroker b, String group) {
+        b.require(alterQueue(group), 0);
+        return group;
+    }
+
+    static ApiMessage alterQueue(String group) {
+        var request = new AlterShareGroupOffsetsRequestData().setGroupId(group);
+        request.topics()
+                .add(new AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic()
+                        .setTopicName(TOPIC)
+                        .setPartitions(List.of(
+                                new AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition())));
+        return request;
     }
 
     private static List<AclCase> ofBrokers(Function<SecuredBroker, ApiMessage> request) {

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.Uuid;
@@ -88,6 +89,10 @@ final class Aliases {
             return "port";
         } else if (field.equals("epoch") && parent.containsKey("endOffset")) {
             return node("leaderEpoch", value, parent, exchange);
+        } else if (field.equals("leaderEpoch")
+                && value.equals(0)
+                && (Objects.equals(parent.get("leaderId"), 0) || Objects.equals(parent.get("startOffset"), -1L))) {
+            return value; // The responses of share groups have 0 for no epoch.
         } else if (IDS.containsKey(field) && !isSentinel(field, value)) {
             // A topic id's alias includes the topic's name, because several topics may appear at once, in any order.
             Object name = field.equals("topicId") ? parent.get("name") : null;

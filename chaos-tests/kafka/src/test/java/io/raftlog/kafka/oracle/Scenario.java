@@ -44,6 +44,11 @@ enum Scenario {
     CONSUMER_GROUP_INVALID_HEARTBEATS(5, ConsumerGroupScenarios::invalidHeartbeats),
     STREAMS_GROUP_INVALID_HEARTBEATS(5, StreamsGroupScenarios::invalidHeartbeats),
 
+    // Queues
+    SHARE_ACKNOWLEDGEMENTS(8, ShareGroupScenarios::acknowledgements),
+    SHARE_OFFSETS(6, ShareGroupScenarios::offsets),
+    SHARE_HEARTBEATS(4, ShareGroupScenarios::heartbeats),
+
     // Scenarios for producers and transactions
     PRODUCER_IDS(5, ProducerScenarios::producerIds),
     IDEMPOTENCE(10, ProducerScenarios::idempotence),

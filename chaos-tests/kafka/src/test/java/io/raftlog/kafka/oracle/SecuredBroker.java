@@ -47,7 +47,6 @@ import javax.net.SocketFactory;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
-import org.apache.kafka.clients.admin.FeatureUpdate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
@@ -68,8 +67,6 @@ import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
-import org.apache.kafka.common.message.UpdateFeaturesRequestData;
-import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -173,19 +170,9 @@ final class SecuredBroker implements AutoCloseable {
                         new Connection(kafka.saslAddress(), call -> {}),
                         Map.of())
                 .prepare(broker -> {
-                    broker.disableShareGroups();
                     broker.user.send(handshake("PLAIN"), 1);
                     broker.user.send(plain(USER, PASSWORD), 2);
                 });
-    }
-
-    private void disableShareGroups() {
-        var request = new UpdateFeaturesRequestData().setTimeoutMs((int) Connection.TIMEOUT.toMillis());
-        request.featureUpdates()
-                .add(new FeatureUpdateKey()
-                        .setFeature("share.version")
-                        .setUpgradeType(FeatureUpdate.UpgradeType.SAFE_DOWNGRADE.code()));
-        require(request, 1);
     }
 
     static SecuredBroker raftlog(Path directory) throws IOException, GeneralSecurityException {
@@ -282,6 +269,7 @@ final class SecuredBroker implements AutoCloseable {
         require(settings, 1);
         joinConsumerGroup();
         require(streamsJoin(STREAMS_GROUP, TOPIC), 0);
+        AclCases.FETCHED_QUEUES.forEach(queue -> require(AclCases.alterQueue(queue), 0));
 
         producerId = admin.<InitProducerIdResponseData>send(initProducer(OPEN_TRANSACTION), 4)
                 .producerId();

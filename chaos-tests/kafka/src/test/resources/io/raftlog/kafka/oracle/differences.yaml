@@ -261,12 +261,12 @@
 
 - subject: feature levels
   kafka: supports a range for each feature, and `kafka-features` selects the level
-  raftlog: has one level each of `metadata.version` (that of Kafka 4.3), `group.version`, `streams.version` and `transaction.version` (2, KIP-890)
+  raftlog: has one level each of `metadata.version` (that of Kafka 4.3), `group.version`, `share.version`, `streams.version` and `transaction.version` (2, KIP-890)
   reason: raftlog's own formats follow the [cluster level](../how-to/upgrade.md)
   matches:
     - {api: ApiVersions, field: 'finalizedFeaturesEpoch|supportedFeatures\[[^]]*].minVersion'}
-    - {api: ApiVersions, field: '(supported|finalized)Features\[(kraft|share|eligible.leader.replicas).version]', raftlog: absent}
-    - {api: ApiVersions, request: '^ApiVersions v3 ', field: 'supportedFeatures\[(group|streams|transaction).version]', kafka: absent}
+    - {api: ApiVersions, field: '(supported|finalized)Features\[(kraft|eligible.leader.replicas).version]', raftlog: absent}
+    - {api: ApiVersions, request: '^ApiVersions v3 ', field: 'supportedFeatures\[(group|share|streams|transaction).version]', kafka: absent}
 
 - subject: the controller quorum
   kafka: is a set of processes that `kafka-metadata-quorum` describes and changes
@@ -309,12 +309,54 @@
   matches:
     - {api: DescribeLogDirs, field: 'results\[#0].(logDir|usableBytes)'}
 
-- subject: share groups, client metrics, delegation tokens, Kerberos
+- subject: client metrics, delegation tokens, Kerberos
   kafka: supports them
   raftlog: responds like a Kafka broker with these features disabled
   reason: not built
+
+# Queues
+
+- subject: the assignment of a share group
+  kafka: spreads the members over the partitions, at most once in `share.assignment.interval.ms`, which is 1,000
+  raftlog: gives every member all partitions of its topics, at once. The assignor is named `all`
+  reason: a record must not wait for a busy worker while another is idle
   matches:
-    - {api: '.*Share.*', field: '(.*\.)?errorCode', raftlog: UNSUPPORTED_VERSION}
+    - {api: ShareGroupDescribe, field: 'groups\[[^]]*].assignorName', kafka: simple, raftlog: all}
+    - {api: DescribeConfigs, field: '.*configs\[share.assignment.interval.ms].*value', kafka: '1000', raftlog: '0'}
+
+- subject: '`share.partition.max.record.locks`'
+  kafka: bounds the distance from the oldest unfinished record
+  raftlog: bounds the number of unfinished records
+  reason: a slow record holds up no other ([design](../design/queues.md))
+
+- subject: the last delivery of a record
+  kafka: may be beside other records
+  raftlog: is the only record that its worker holds
+  reason: a record that crashes its workers takes no other with it
+
+- subject: '`share.delivery.delay.ms`'
+  kafka: has no such setting
+  raftlog: holds each record of the queue back for this long after its timestamp
+  reason: jobs that must wait need no second system
+  matches:
+    - {api: DescribeConfigs, field: '.*configs\[share.delivery.delay.ms]', kafka: absent}
+
+- subject: acknowledging a finished record again
+  kafka: fails with `INVALID_RECORD_STATE` while an older record is unfinished, and succeeds afterwards
+  raftlog: succeeds for an accept or a reject, unless a dead record is accepted
+  reason: a retry is safe, and no state is kept for finished records
+  matches:
+    - {api: ShareAcknowledge, request: 'firstOffset=7, lastOffset=7,', field: '.*partitions\[0].errorCode', kafka: INVALID_RECORD_STATE, raftlog: NONE}
+
+- subject: a share session
+  kafka: belongs to a group and a member
+  raftlog: belongs to a user and a connection too. A fetch for a group that does not exist gets `UNKNOWN_TOPIC_OR_PARTITION`
+  reason: no user can release the records of another
+
+- subject: a reset of a share group beyond the log
+  kafka: stores the offset
+  raftlog: takes the nearest end of the log
+  reason: records that are written later would be skipped in silence
 
 # Security
 

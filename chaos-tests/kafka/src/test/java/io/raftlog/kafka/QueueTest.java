@@ -1,0 +1,340 @@
+package io.raftlog.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.contentOf;
+import static org.awaitility.Awaitility.await;
+
+import io.raftlog.client.HandlerOptions;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.RecordHandler;
+import io.raftlog.client.Serdes;
+import io.raftlog.client.Subscription;
+import io.raftlog.client.admin.Copies;
+import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.admin.QueueCounts;
+import io.raftlog.junit.ClusterControl;
+import io.raftlog.junit.RaftlogCluster;
+import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
+import io.raftlog.tools.cluster.LocalCluster;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.StreamSupport;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.tools.consumer.ConsoleShareConsumer;
+import org.apache.kafka.tools.consumer.group.ShareGroupCommand;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The promise of queues, with Kafka's share consumer, its tools, the SDK and the commands. */
+@Slow("node processes, and a failover")
+@RaftlogCluster(nodes = 4)
+class QueueTest {
+    private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+    private static final String QUEUE = "workers";
+    private static final String TOPIC = "jobs";
+
+    @TempDir
+    Path folder;
+
+    private RaftlogClient client;
+    private KafkaClients kafka;
+
+    @BeforeEach
+    void create(ClusterControl cluster, RaftlogClient connected) throws Exception {
+        client = connected;
+        kafka = new KafkaClients(cluster.kafkaServers());
+        client.admin().createTopic(NewTopic.of(TOPIC).withPartitions(1)).get();
+        configure(Map.of());
+    }
+
+    @Test
+    void aSlowRecordHoldsUpNoOther() throws Exception {
+        write(6_000);
+        var finish = new CountDownLatch(1);
+        try (Subscription slow =
+                        work(record -> finish.await(), HandlerOptions.defaults().withConcurrency(1));
+                var other = consumer()) {
+            try {
+                awaitCounts(new QueueCounts(5_999, 1, 0, 0, 0, 0));
+                Set<Long> finished = new HashSet<>();
+                until(() -> {
+                    poll(other).forEach(record -> {
+                        assertThat(finished.add(record.offset())).isTrue();
+                        other.acknowledge(record);
+                    });
+                    other.commitSync();
+                    return finished.size() == 5_999;
+                });
+                awaitCounts(new QueueCounts(0, 1, 0, 0, 0, 0));
+                assertThat(slow.whenStopped()).isNotDone();
+            } finally {
+                finish.countDown();
+            }
+        }
+        assertThat(counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0));
+    }
+
+    @Test
+    void aRecordThatCrashesItsWorkersDiesAloneThroughAFailoverAndCanBeRetried(ClusterControl cluster) throws Exception {
+        configure(Map.of("share.delivery.count.limit", "3"));
+        write(4);
+        List<Short> poisoned = new ArrayList<>();
+        Set<Long> finished = new HashSet<>();
+        while (poisoned.size() < 3 || finished.size() < 3) {
+            int before = poisoned.size();
+            try (var worker = consumer()) {
+                until(() -> {
+                    List<ConsumerRecord<String, String>> records = poll(worker);
+                    records.stream()
+                            .filter(record -> record.offset() == 2)
+                            .forEach(record ->
+                                    poisoned.add(record.deliveryCount().orElseThrow()));
+                    if (poisoned.size() > before) {
+                        return true;
+                    }
+                    records.forEach(worker::acknowledge);
+                    if (worker.commitSync().values().stream().allMatch(Optional::isEmpty)) {
+                        records.forEach(record -> finished.add(record.offset()));
+                    }
+                    return poisoned.size() == 3 && finished.size() == 3;
+                });
+            }
+            if (poisoned.size() == 1) {
+                cluster.killLeader(TOPIC, 0);
+            }
+        }
+        assertThat(poisoned).containsExactly((short) 1, (short) 2, (short) 3);
+        awaitCounts(new QueueCounts(0, 0, 0, 1, 0, 0));
+        try (var commands = new Commands(folder, cluster.bootstrapServers())) {
+            assertThat(commands.run("group dead workers")).containsPattern("jobs +0 +2 +3 +delivery limit +- +job-2");
+            assertThat(commands.run("group retry workers --apply")).contains("retried 1 dead record");
+            assertThat(commands.run("consume jobs --queue workers -e")).isEqualTo("job-2\n");
+        }
+        assertThat(counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0));
+    }
+
+    @Test
+    void theClusterKeepsDelaysAndDeliversNoAbortedRecord() throws Exception {
+        try (var producer = kafka.producer(Map.of("transactional.id", "jobs"))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>(TOPIC, "aborted")).get();
+            producer.abortTransaction();
+        }
+        write(2);
+        List<String> seen = new CopyOnWriteArrayList<>();
+        RecordHandler<String, String> failing = record -> {
+            seen.add(record.value() + "#" + record.deliveryCount());
+            if (record.value().equals("job-1")) {
+                throw new IOException("on purpose");
+            }
+        };
+        Subscription worker =
+                work(failing, HandlerOptions.defaults().withRetryDelays(Duration.ofMillis(10), Duration.ofHours(1)));
+        try (worker) {
+            until(() -> seen.contains("job-1#2"));
+        }
+        assertThat(seen).containsExactlyInAnyOrder("job-0#1", "job-1#1", "job-1#2");
+        assertThat(counts()).isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 0));
+
+        configure(Map.of("share.delivery.delay.ms", "3600000"));
+        write(3);
+        awaitCounts(new QueueCounts(0, 0, 4, 0, 0, 0));
+    }
+
+    @Test
+    void aHandlerThatHangsIsInterruptedAndItsRecordDies() throws Exception {
+        write(1);
+        Subscription worker = client.consumer(Serdes.string(), Serdes.string())
+                .queue(QUEUE)
+                .topics(TOPIC)
+                .progressTimeout(Duration.ofMillis(200))
+                .handle(
+                        record -> new CountDownLatch(1).await(),
+                        HandlerOptions.defaults().withRetryDelays(Duration.ofMillis(1)));
+        try (worker) {
+            awaitCounts(new QueueCounts(0, 0, 0, 1, 0, 0));
+        }
+    }
+
+    @Test
+    void aPartitionThatIsAddedWhileNoWorkerRunsCountsFromItsBeginning() throws Exception {
+        try (var admin = kafka.admin();
+                var producer = kafka.producer()) {
+            admin.alterShareGroupOffsets(QUEUE, Map.of(new TopicPartition(TOPIC, 0), 0L))
+                    .all()
+                    .get();
+            admin.createPartitions(Map.of(TOPIC, NewPartitions.increaseTo(2)))
+                    .all()
+                    .get();
+            producer.send(new ProducerRecord<>(TOPIC, 1, null, "job")).get();
+        }
+
+        awaitCounts(new QueueCounts(1, 0, 0, 0, 0, 0));
+        assertThat(client.admin().copies().offsets(QUEUE).get())
+                .map(Copies.CommittedOffset::offset)
+                .containsExactly(0L, 0L);
+    }
+
+    @Test
+    void kafkasToolsConsumeDescribeResetAndDelete(ClusterControl cluster) throws Exception {
+        var tool = new KafkaTool(cluster.kafkaServers());
+        write(5);
+        assertThat(tool.run(ConsoleShareConsumer.class, "--topic", TOPIC, "--group", QUEUE, "--max-messages", "5"))
+                .contains("job-0", "job-4", "Processed a total of 5 messages");
+        assertThat(tool.run(ShareGroupCommand.class, "--list", "--state")).containsPattern("workers +Empty");
+        assertThat(tool.run(ShareGroupCommand.class, "--describe", "--group", QUEUE))
+                .containsPattern("workers +jobs +0 +5 +0");
+        tool.run(
+                ShareGroupCommand.class,
+                "--reset-offsets",
+                "--group",
+                QUEUE,
+                "--topic",
+                TOPIC,
+                "--to-earliest",
+                "--execute");
+        assertThat(counts().waiting()).isEqualTo(5);
+        assertThat(tool.run(ShareGroupCommand.class, "--delete", "--group", QUEUE))
+                .contains("successful");
+        assertThat(client.admin().listGroups().get()).isEmpty();
+    }
+
+    @Test
+    @LongRunning("seven commands")
+    void aBackupCarriesThePosition(ClusterControl cluster) throws Exception {
+        write(5);
+        try (var commands = new Commands(folder, cluster.bootstrapServers())) {
+            assertThat(commands.run("consume jobs --queue workers -n 2")).isEqualTo("job-0\njob-1\n");
+            commands.run("backup --to saved");
+            client.admin().deleteGroup(QUEUE).get();
+            client.admin().deleteTopic(TOPIC).get();
+            commands.run("restore saved --apply");
+            assertThat(commands.run("group describe workers")).containsPattern("jobs +0 +3 +0 +0 +0");
+            assertThat(commands.run("consume jobs --queue workers -n 1")).isEqualTo("job-2\n");
+            commands.run("group reset-offsets workers --to end --apply");
+            assertThat(counts().waiting()).isZero();
+            commands.run("group undo workers --apply");
+            assertThat(counts().waiting()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    @LongRunning("a node of its own, and its restart")
+    void acknowledgementsAreTakenWhileRecordsAreRefusedForLackOfSpace() throws Exception {
+        try (LocalCluster node = LocalCluster.create(
+                folder, LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(TestPorts.nextCluster()))) {
+            node.start();
+            kafka = new KafkaClients(node.kafkaServers());
+            write(3);
+            node.stop();
+            node.configure(Map.of("disk.free.min.bytes", String.valueOf(1L << 40)));
+            node.start();
+            try (var commands = new Commands(folder, node.bootstrapServers());
+                    var producer = kafka.producer(Map.of("retries", 0, "enable.idempotence", false))) {
+                assertThatThrownBy(producer.send(new ProducerRecord<>(TOPIC, "more"))::get)
+                        .hasMessageContaining("disk.free.min.bytes");
+                assertThat(commands.run("consume jobs --queue workers -n 2")).hasLineCount(2);
+                assertThat(commands.run("consume jobs --queue workers -e")).hasLineCount(1);
+            }
+        }
+    }
+
+    @Test
+    @LongRunning("a cluster of its own under faults")
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void theHistoryOfBothClientsUnderFaultsIsValid() throws Exception {
+        Path raftlog = Path.of(System.getProperty("raftlog.test.distribution"), "bin", "raftlog");
+        Path output = folder.resolve("output");
+        Process verify = new ProcessBuilder(raftlog.toString(), "verify", "--queue")
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            assertThat(verify.waitFor()).as(() -> contentOf(output.toFile())).isZero();
+            assertThat(output).content().contains("accepted by kafka");
+        } finally {
+            verify.destroy();
+        }
+    }
+
+    private void configure(Map<String, String> settings) throws Exception {
+        Map<String, String> all = new HashMap<>(settings);
+        all.put("share.auto.offset.reset", "earliest");
+        client.admin().copies().setGroupConfigs(QUEUE, all).get();
+    }
+
+    private void write(int count) {
+        try (var producer = kafka.producer(Map.of("linger.ms", 100))) {
+            IntStream.range(0, count).forEach(job -> producer.send(new ProducerRecord<>(TOPIC, "job-" + job)));
+        }
+    }
+
+    private Subscription work(RecordHandler<String, String> handler, HandlerOptions options) {
+        return client.consumer(Serdes.string(), Serdes.string())
+                .queue(QUEUE)
+                .topics(TOPIC)
+                .handle(handler, options);
+    }
+
+    private KafkaShareConsumer<String, String> consumer() {
+        var consumer = new KafkaShareConsumer<>(
+                kafka.with(Map.of(
+                        "group.id",
+                        QUEUE,
+                        "share.acknowledgement.mode",
+                        "explicit",
+                        "share.acquire.mode",
+                        "record_limit")),
+                new StringDeserializer(),
+                new StringDeserializer());
+        consumer.subscribe(List.of(TOPIC));
+        return consumer;
+    }
+
+    private static List<ConsumerRecord<String, String>> poll(KafkaShareConsumer<String, String> consumer) {
+        return StreamSupport.stream(consumer.poll(POLL_TIMEOUT).spliterator(), false)
+                .toList();
+    }
+
+    private QueueCounts counts() throws Exception {
+        return client.admin().groupLag(QUEUE).get().queue().orElseThrow();
+    }
+
+    private void awaitCounts(QueueCounts expected) {
+        await().atMost(KafkaClients.DEADLINE)
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(counts()).isEqualTo(expected));
+    }
+
+    private static void until(Callable<Boolean> condition) {
+        await().atMost(KafkaClients.DEADLINE)
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(1))
+                .until(condition);
+    }
+}
