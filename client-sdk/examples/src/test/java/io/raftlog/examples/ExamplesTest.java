@@ -12,9 +12,11 @@ import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serde;
 import io.raftlog.client.Serdes;
+import io.raftlog.client.admin.DeadRecords;
 import io.raftlog.examples.support.Json;
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
+import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import java.io.File;
@@ -47,6 +49,25 @@ class ExamplesTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final Serde<JsonNode> JSON = Json.serde(JsonNode.class);
     private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+    @Test
+    void everyJobButThePoisonIsDoneAlthoughAWorkerAndANodeAreKilled(ClusterControl cluster, RaftlogClient client)
+            throws Exception {
+        try (var jobs = Program.start("jobs", cluster.bootstrapServers())) {
+            jobs.awaitLine("/30.png");
+            cluster.killLeader("uploads", 0);
+            jobs.awaitEnd(0);
+
+            assertThat(jobs.awaitLine("a worker has crashed")).endsWith("status 137");
+            assertThat(jobs.awaitLine("/0.png")).doesNotEndWith("delivery 1");
+            assertThat(jobs.awaitLine("jobs are done")).startsWith("399 of 400");
+            assertThat(client.admin()
+                            .deadRecords("thumbnails", new TopicPartition("uploads", 0))
+                            .get())
+                    .map(DeadRecords::firstOffset)
+                    .containsExactly(7L);
+        }
+    }
 
     @Test
     void everyOrderIsReservedOnceAlthoughInventoryCrashes(ClusterControl cluster, RaftlogClient client)
