@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
@@ -28,13 +29,18 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -50,6 +56,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * settle                                       elects the preferred replicas, and waits until all are in sync
  * served                                       waits until every partition has a leader that responds
  * everyday kafka MILLIS MODE PRODUCERS CODEC   starts the topic's workload unless it runs, and measures it
+ * queue kafka MILLIS WORKERS                   the same, with one producer and the workers of a share group
  * produce CLIENT MILLIS RATE                   a rate of 0 writes as fast as possible
  * consume CLIENT MILLIS ..                     reads the topic again and again
  * </pre>
@@ -112,7 +119,13 @@ public final class Load {
         return switch (words[0]) {
             case "everyday" -> {
                 if (everyday == null) {
-                    everyday = new Everyday(Mode.valueOf(words[3]), Integer.parseInt(words[4]), words[5]);
+                    everyday = new Everyday(Mode.valueOf(words[3]), Integer.parseInt(words[4]), words[5], 0);
+                }
+                yield everyday.measure(millis);
+            }
+            case "queue" -> {
+                if (everyday == null) {
+                    everyday = new Everyday(Mode.BACKLOG, 1, "none", Integer.parseInt(words[3]));
                 }
                 yield everyday.measure(millis);
             }
@@ -349,6 +362,8 @@ public final class Load {
         SYNCHRONOUS,
         /** With a fixed pause after each record. */
         PACED,
+        /** As fast as the workers of a queue take the records, with a fixed backlog. */
+        BACKLOG,
         /** One small transaction after the other. */
         TRANSACTIONAL
     }
@@ -361,17 +376,29 @@ public final class Load {
         private static final Duration LEAD_IN = Duration.ofSeconds(2);
         private static final Duration PAUSE = Duration.ofMillis(20);
         private static final int TRANSACTION_RECORDS = 3;
+        private static final int BACKLOG_RECORDS = 50_000;
         private static final List<byte[]> EVENTS = events();
 
         private final String topic = topic();
         private final List<Thread> threads = new ArrayList<>();
         private volatile Step step = new Step(System.nanoTime(), 0);
+        private final Semaphore backlog = new Semaphore(BACKLOG_RECORDS);
         private volatile boolean running = true;
 
-        Everyday(Mode mode, int producers, String codec) throws Exception {
+        /** @param workers the share consumers that take the place of the consumer; 0 for none */
+        Everyday(Mode mode, int producers, String codec, int workers) throws Exception {
             Properties consumerConfig = kafkaSettings();
-            consumerConfig.put("isolation.level", "read_committed");
-            threads.add(new Thread(() -> consume(consumerConfig)));
+            if (workers == 0) {
+                consumerConfig.put("isolation.level", "read_committed");
+                threads.add(new Thread(() -> consume(consumerConfig)));
+            } else {
+                var earliest = new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
+                admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, topic), List.of(earliest)))
+                        .all()
+                        .get();
+                consumerConfig.put("group.id", topic);
+                IntStream.range(0, workers).forEach(worker -> threads.add(new Thread(() -> work(consumerConfig))));
+            }
             for (int i = 0; i < producers; i++) {
                 Properties config = kafkaSettings();
                 config.put("compression.type", codec);
@@ -427,6 +454,11 @@ public final class Load {
                     switch (mode) {
                         case ASYNCHRONOUS -> send(producer);
                         case SYNCHRONOUS -> send(producer).get();
+                        case BACKLOG -> {
+                            if (backlog.tryAcquire(POLL_TIMEOUT.toMillis(), MILLISECONDS)) {
+                                send(producer);
+                            }
+                        }
                         case PACED -> {
                             send(producer);
                             Thread.sleep(PAUSE.toMillis());
@@ -456,20 +488,34 @@ public final class Load {
             });
         }
 
+        /** Each poll accepts the records of the one before. */
+        private void work(Properties config) {
+            try (var worker = new KafkaShareConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+                worker.subscribe(List.of(topic));
+                while (running) {
+                    backlog.release(count(worker.poll(POLL_TIMEOUT)));
+                }
+            }
+        }
+
         private void consume(Properties config) {
             try (var consumer = new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
                 consumer.assign(kafkaPartitions());
                 while (running) {
-                    var records = consumer.poll(POLL_TIMEOUT);
-                    long now = System.nanoTime();
-                    long bytes = 0;
-                    for (var record : records) {
-                        bytes += record.value().length;
-                        step.latencies.recordValue(now - ByteBuffer.wrap(record.key()).getLong());
-                    }
-                    step.count(now, records.count(), bytes);
+                    count(consumer.poll(POLL_TIMEOUT));
                 }
             }
+        }
+
+        private int count(ConsumerRecords<byte[], byte[]> records) {
+            long now = System.nanoTime();
+            long bytes = 0;
+            for (var record : records) {
+                bytes += record.value().length;
+                step.latencies.recordValue(now - ByteBuffer.wrap(record.key()).getLong());
+            }
+            step.count(now, records.count(), bytes);
+            return records.count();
         }
     }
 

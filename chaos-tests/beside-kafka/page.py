@@ -28,6 +28,8 @@ matches that guarantee. *Kafka, page cache* has Kafka's default, which acknowled
 
 * **Everyday rows** have Kafka's client with its default settings, 48 partitions, keys, JSON events of about 120 bytes, and one
   consumer at the tail. They count what that consumer receives. A transaction has three records.
+* **Queues** have the same events in one partition, and Kafka's share consumers with their defaults. A producer keeps a backlog
+  of 50,000 records.
 * **Tuned rows** have one producer and no consumer, records of 1 KiB without keys, and batches of 64 KiB. An MB has 1,000,000
   bytes of values.
 
@@ -63,7 +65,7 @@ All other settings are addresses and directories.
 * Topics have three replicas, and producers use `acks=all` and idempotence.
 * raftlog's nodes have the options in `conf/server-jvm.options`, as if each had a third of the memory. Kafka's have the heap,
   collector and log level of its start scripts. Only raftlog has class archives (AppCDS), which shorten a start.
-* Consumers have no group. The everyday consumer has `isolation.level=read_committed`, and the events are generated.
+* Consumers have no group, except in a queue. The everyday consumer has `isolation.level=read_committed`, and the events are generated.
 * Tuned producers have their defaults, except for the size of batches and requests. At a fixed rate they do not linger, and
   latency counts from the time at which a record was due.
 * *Reading* reads the tuned records from the page cache, and copies each value. Kafka's consumer has `max.poll.records=5000` and
@@ -113,6 +115,7 @@ SECTIONS = [
     Section("Everyday throughput", "records_s", "records received a second, more is better", saturated("everyday")),
     Section("Everyday median latency", "p50_ms", "ms from send to poll, less is better", paced("everyday")),
     Section("Everyday p99 latency", "p99_ms", "ms from send to poll, less is better", paced("everyday")),
+    Section("Queues", "records_s", "records received a second, more is better", saturated("queue")),
     Section("Tuned writing", "mb_s", "MB/s, more is better", saturated("produce")),
     Section("Tuned median latency", "p50_ms", "ms until the acknowledgement, less is better", paced("produce")),
     Section("Tuned p99 latency", "p99_ms", "ms until the acknowledgement, less is better", paced("produce")),

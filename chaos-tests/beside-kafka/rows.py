@@ -51,6 +51,22 @@ class EverydayRow(NamedTuple):
         return self.mode == "PACED"
 
 
+class QueueRow(NamedTuple):
+    """Kafka's share consumers with their defaults on one partition, and a producer that keeps a backlog."""
+
+    title: str
+    workers: int
+
+    command = "queue"
+    partitions = 1
+    tls = False
+    is_paced = False
+
+    @property
+    def arguments(self):
+        return [self.workers]
+
+
 ROWS = {
     "flat-out": EverydayRow("one producer at full speed", "ASYNCHRONOUS"),
     "lz4": EverydayRow("one producer at full speed, lz4", "ASYNCHRONOUS", codec="lz4"),
@@ -58,6 +74,8 @@ ROWS = {
     "fleet": EverydayRow("20 producers, 50 records/s each", "PACED", 20),
     "transactions-16": EverydayRow("16 transactional producers", "TRANSACTIONAL", 16),
     "transactions-1": EverydayRow("one transactional producer", "TRANSACTIONAL"),
+    "queue-1": QueueRow("one worker", 1),
+    "queue-64": QueueRow("64 workers", 64),
     "8-partitions": Row("8 partitions"),
     "512-partitions": Row("512 partitions", partitions=512),
     "1000-a-second": Row("1,000 records/s, one partition", partitions=1, rate=1_000),
