@@ -334,7 +334,7 @@ final class AclCases {
                 .setBatchSize(1)
                 .setMaxBytes(1 << 20)
                 .setMinBytes(1)
-                .setMaxWaitMs(100);
+                .setMaxWaitMs(TIMEOUT_MS);
         var fetched = new ShareFetchRequestData.FetchTopic().setTopicId(b.id(TOPIC));
         fetched.partitions().add(new ShareFetchRequestData.FetchPartition());
         request.topics().add(fetched);
@@ -347,13 +347,15 @@ final class AclCases {
         return group;
     }
 
+    /** The queue starts at offset 1, because another case deletes offset 0. */
     static ApiMessage alterQueue(String group) {
         var request = new AlterShareGroupOffsetsRequestData().setGroupId(group);
         request.topics()
                 .add(new AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic()
                         .setTopicName(TOPIC)
-                        .setPartitions(List.of(
-                                new AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition())));
+                        .setPartitions(
+                                List.of(new AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition()
+                                        .setStartOffset(1))));
         return request;
     }
 
