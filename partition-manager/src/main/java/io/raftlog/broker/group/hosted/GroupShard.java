@@ -214,7 +214,9 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
             Set<Uuid> deleted =
                     topics.deletedTopics().stream().map(TopicsImage::uuid).collect(Collectors.toSet());
             List<CoordinatorRecord> records = new ArrayList<>(result.records());
-            records.addAll(library.maybeCleanupShareGroupState(deleted).records());
+            if (!deleted.isEmpty()) {
+                records.addAll(library.maybeCleanupShareGroupState(deleted).records());
+            }
             return CoordinatorResults.withRecords(result, records);
         });
     }
