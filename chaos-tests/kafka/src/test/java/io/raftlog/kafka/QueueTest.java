@@ -285,7 +285,7 @@ class QueueTest {
     private void configure(Map<String, String> settings) throws Exception {
         Map<String, String> all = new HashMap<>(settings);
         all.put("share.auto.offset.reset", "earliest");
-        client.admin().copies().setGroupConfigs(QUEUE, all).get();
+        client.admin().copies().alterGroupConfigs(QUEUE, all, Set.of()).get();
     }
 
     private void write(int count) {

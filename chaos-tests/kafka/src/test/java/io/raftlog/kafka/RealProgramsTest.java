@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -171,7 +172,7 @@ class RealProgramsTest {
         client.admin().createTopic(io.raftlog.client.admin.NewTopic.of("jobs")).get();
         client.admin()
                 .copies()
-                .setGroupConfigs("workers", Map.of("share.auto.offset.reset", "earliest"))
+                .alterGroupConfigs("workers", Map.of("share.auto.offset.reset", "earliest"), Set.of())
                 .get();
         IntStream.range(0, 100)
                 .forEach(job -> producer.send(new ProducerRecord<>("jobs", job == 7 ? "poison" : "job")));

@@ -12,6 +12,7 @@ import io.raftlog.client.admin.GroupLag;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** A worker of the queue, with raftlog's client. At the end it finishes all records, and lists the dead ones. */
@@ -48,13 +49,14 @@ public final class QueueWorkload implements WorkloadClient {
             if (queue.configured().getCount() > 0) {
                 client.admin()
                         .copies()
-                        .setGroupConfigs(
+                        .alterGroupConfigs(
                                 queue.name(),
                                 Map.of(
                                         "share.auto.offset.reset",
                                         "earliest",
                                         "share.isolation.level",
-                                        "read_committed"))
+                                        "read_committed"),
+                                Set.of())
                         .join();
                 queue.configured().countDown();
             }

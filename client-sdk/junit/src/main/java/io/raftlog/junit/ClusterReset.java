@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Deletes every topic, topic default, consumer group, user, ACL and quota of a healthy cluster.
+ * Deletes every topic, topic default, group, group setting, user, ACL and quota of a healthy cluster.
  *
  * <p>The list of topics comes from one node's copy of the metadata, which may lack a topic that was just created. The
  * deletion is therefore repeated until no node hosts a replica.
@@ -50,6 +50,9 @@ final class ClusterReset {
         if (!defaults.isEmpty()) {
             Await.get(admin.alterTopicDefaults(Map.of(), defaults, ChangeMode.APPLY));
         }
+        Await.get(admin.copies().groupConfigs())
+                .forEach((group, configs) ->
+                        Await.get(admin.copies().alterGroupConfigs(group, Map.of(), configs.keySet())));
         resetSecurity(admin.security());
     }
 

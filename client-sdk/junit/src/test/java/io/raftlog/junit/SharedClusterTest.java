@@ -135,6 +135,9 @@ class SharedClusterTest {
         @BeforeEach
         void observe(TestInfo test, Admin admin, ClusterControl control) throws Exception {
             int running = RUNNING.incrementAndGet();
+            assertThat(admin.copies().groupConfigs().get())
+                    .as("the settings of groups")
+                    .isEmpty();
             ClusterDescription cluster = admin.describeCluster().get();
             FOUND.add(new Found(
                     test.getDisplayName(),
@@ -153,6 +156,10 @@ class SharedClusterTest {
         /** Writes and reads records. All tests use the same topic and group names, so leftovers would be detected. */
         static void work(RaftlogClient client) throws Exception {
             var text = Serdes.string();
+            client.admin()
+                    .copies()
+                    .alterGroupConfigs("jobs", Map.of("share.delivery.count.limit", "3"), Set.of())
+                    .get();
             client.admin().createTopic(NewTopic.of("orders").withPartitions(2)).get();
             try (var producer = client.producer(text, text).build()) {
                 assertThat(producer.send("orders", "k", "v").get().offset()).isZero();

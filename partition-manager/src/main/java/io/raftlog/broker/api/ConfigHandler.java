@@ -22,6 +22,7 @@ import io.raftlog.protocol.v1.SetGroupConfigsRequest;
 import io.raftlog.protocol.v1.SetGroupConfigsResponse;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -214,9 +215,11 @@ public final class ConfigHandler {
     public CompletableFuture<SetGroupConfigsResponse> setGroup(SetGroupConfigsRequest request) {
         String groupId = request.getGroup().getGroupId();
         RequestException.throwIfPresent(Names.checkId("group id", groupId));
+        Set<String> unset = new HashSet<>(request.getUnsetList());
+        unset.removeAll(request.getGroup().getConfigsMap().keySet());
         return metadata.freshImage()
                 .thenCompose(
-                        image -> alterGroup(image, groupId, request.getGroup().getConfigsMap(), Set.of(), false))
+                        image -> alterGroup(image, groupId, request.getGroup().getConfigsMap(), unset, false))
                 .thenApply(done -> SetGroupConfigsResponse.getDefaultInstance());
     }
 

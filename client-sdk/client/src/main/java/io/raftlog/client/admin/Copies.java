@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -106,6 +107,6 @@ public interface Copies {
      */
     CompletableFuture<Map<String, Map<String, String>>> groupConfigs();
 
-    /** Changes the given settings of a group atomically. Its other settings are kept. */
-    CompletableFuture<Void> setGroupConfigs(String groupId, Map<String, String> configs);
+    /** Sets some settings of a group, and returns those of {@code unset} to their defaults, atomically. The others are kept. */
+    CompletableFuture<Void> alterGroupConfigs(String groupId, Map<String, String> configs, Set<String> unset);
 }

@@ -152,7 +152,8 @@ final class GroupSync {
                             .filter(group -> !existing.contains(group.id()))
                             .toList(),
                     group -> "settings of " + label(group.id()),
-                    group -> copies.setGroupConfigs(group.id(), group.configs()).thenApply(done -> true));
+                    group -> copies.alterGroupConfigs(group.id(), group.configs(), Set.of())
+                            .thenApply(done -> true));
         }
     }
 }

@@ -37,6 +37,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -226,13 +227,14 @@ final class RoutedCopies implements Copies {
     }
 
     @Override
-    public CompletableFuture<Void> setGroupConfigs(String groupId, Map<String, String> configs) {
+    public CompletableFuture<Void> alterGroupConfigs(String groupId, Map<String, String> configs, Set<String> unset) {
         return forApplications(router.change(
                         GroupsGrpc.getSetGroupConfigsMethod(),
                         SetGroupConfigsRequest.newBuilder()
                                 .setGroup(GroupConfigs.newBuilder()
                                         .setGroupId(groupId)
                                         .putAllConfigs(configs))
+                                .addAllUnset(unset)
                                 .build())
                 .thenAccept(response -> {}));
     }

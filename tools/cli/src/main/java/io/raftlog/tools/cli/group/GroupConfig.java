@@ -6,6 +6,7 @@ import io.raftlog.tools.cli.command.ChangingSubcommand;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -31,12 +32,10 @@ final class GroupConfig extends ChangingSubcommand {
     @Override
     protected ExitCode run() throws Exception {
         Copies copies = admin().copies();
-        Map<String, String> configs = new TreeMap<>(await(copies.groupConfigs()).getOrDefault(group, Map.of()));
         if (!set.isEmpty() || !unset.isEmpty()) {
-            unset.forEach(configs::remove);
-            configs.putAll(set);
-            await(copies.setGroupConfigs(group, configs));
+            await(copies.alterGroupConfigs(group, set, Set.copyOf(unset)));
         }
+        Map<String, String> configs = new TreeMap<>(await(copies.groupConfigs()).getOrDefault(group, Map.of()));
         output().print(
                         configs,
                         all -> all.isEmpty()
