@@ -1,17 +1,27 @@
 package io.raftlog.tools.admin.group;
 
+import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.client.admin.OffsetReset.Move;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.Table;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** The output of {@code group reset-offsets} and {@code group undo}, including their dry runs. */
 public record OffsetResetView(OffsetReset reset) {
     /** Returns the change of the committed offset. A missing committed offset counts as the log start offset. */
     public static long delta(Move move) {
         return move.to().orElse(move.firstOffset()) - move.from().orElse(move.firstOffset());
+    }
+
+    /** Says what a reset or an undo does to a queue besides moving its offsets. Empty for a consumer group. */
+    public static Optional<String> queueWarning(GroupLag group) {
+        return group.queue()
+                .map(counts -> "the queue starts anew at these offsets: finished records after them come again"
+                        + (counts.dead() == 0 ? "" : ", and the dead ones before them can no longer be retried")
+                        + ". An undo restores only the offsets");
     }
 
     /** Whether any offset changes. */
@@ -21,7 +31,7 @@ public record OffsetResetView(OffsetReset reset) {
     }
 
     /** Returns the lines of the text output. The last line is {@code next}, which suggests a follow-up command. */
-    public List<String> lines(String next) {
+    public List<String> lines(Optional<String> warning, String next) {
         List<String> lines = new ArrayList<>();
         lines.add((reset.applied() ? "applied" : "plan (nothing changed yet)") + "   " + summary());
         if (!reset.moves().isEmpty()) {
@@ -36,6 +46,7 @@ public record OffsetResetView(OffsetReset reset) {
             }
             lines.addAll(table.lines());
         }
+        warning.ifPresent(text -> lines.add("warning: " + text));
         lines.add(next);
         return lines;
     }

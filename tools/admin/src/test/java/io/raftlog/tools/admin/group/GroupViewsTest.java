@@ -214,7 +214,7 @@ class GroupViewsTest {
         var plan = new OffsetResetView(reset);
 
         assertThat(plan.changes()).isTrue();
-        assertThat(plan.lines("apply:  raftlog group reset-offsets billing --to @-1h --apply"))
+        assertThat(plan.lines(Optional.empty(), "apply:  raftlog group reset-offsets billing --to @-1h --apply"))
                 .containsExactly(
                         "plan (nothing changed yet)   1 partition moves back, 5,142 records will be processed again;"
                                 + " 1 partition moves forward, 15 records will be left out",

@@ -18,6 +18,7 @@ import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -169,12 +170,15 @@ public final class GroupCommand {
 
         @Override
         protected ExitCode run() throws Exception {
+            Optional<String> warning =
+                    OffsetResetView.queueWarning(GroupResponses.await(this, group, admin().groupLag(group)));
             OffsetReset undone = GroupResponses.await(this, group, admin().undoReset(group, mode(!apply)));
             String of = undone.undoneResetAt().map(at -> "the reset of " + at).orElse("the last reset");
             output().print(
                             undone,
                             result -> new OffsetResetView(result)
                                     .lines(
+                                            warning,
                                             apply
                                                     ? "undone: " + of
                                                     : "apply:  "

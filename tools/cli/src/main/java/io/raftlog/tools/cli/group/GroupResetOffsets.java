@@ -10,6 +10,7 @@ import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
@@ -76,8 +77,10 @@ final class GroupResetOffsets extends ChangingSubcommand {
     protected ExitCode run() throws Exception {
         OffsetReset.Target target = arguments().target(Instant.now());
         OffsetReset.Scope scope = arguments().scope();
+        Optional<String> warning =
+                OffsetResetView.queueWarning(GroupResponses.await(this, group, admin().groupLag(group)));
         OffsetReset reset = GroupResponses.await(this, group, admin().resetOffsets(group, scope, target, mode(!apply)));
-        output().print(reset, result -> new OffsetResetView(result).lines(next(result)));
+        output().print(reset, result -> new OffsetResetView(result).lines(warning, next(result)));
         return ExitCode.OK;
     }
 

@@ -49,8 +49,13 @@ final class GroupChanges {
         return page(
                 "Reset offsets",
                 id,
-                plan(request, view.summary() + ". The reset can be undone.", plan),
+                plan(request, view.summary() + queueWarning(request, id).orElse(". The reset can be undone."), plan),
                 arguments.applyCommand());
+    }
+
+    private static Optional<String> queueWarning(Request request, String id) throws Exception {
+        return OffsetResetView.queueWarning(request.await(request.admin().groupLag(id)))
+                .map(text -> ". Warning: " + text + ".");
     }
 
     private static ResetArguments arguments(Request request) {
@@ -124,8 +129,8 @@ final class GroupChanges {
         }
         OffsetReset plan = request.await(request.admin().undoReset(id, ChangeMode.DRY_RUN));
         Instant resetAt = plan.undoneResetAt().orElseThrow();
-        String summary =
-                "This undoes the reset of " + Cells.time(resetAt) + ": " + new OffsetResetView(plan).summary() + ".";
+        String summary = "This undoes the reset of " + Cells.time(resetAt) + ": " + new OffsetResetView(plan).summary()
+                + queueWarning(request, id).orElse(".");
         return page(
                 "Undo the last reset",
                 id,
