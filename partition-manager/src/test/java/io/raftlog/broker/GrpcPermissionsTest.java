@@ -120,7 +120,7 @@ class GrpcPermissionsTest {
             SetGroupConfigs | group {group_id: "idle" configs {key: "consumer.session.timeout.ms" value: "50000"}} | alter-configs group idle
             ListGroupConfigs | |
             DeleteGroup | group_id: "idle" | delete group idle
-            QueueHeartbeat | queue: "jobs" member_id: $member topics: "orders" | read group jobs, describe topic orders
+            QueueHeartbeat | queue: "jobs" member_id: $member topics: "orders" | read group jobs, read topic orders
             AcquireRecords | queue: "jobs" member_id: $member partitions {partition {topic_id: $orders}} max_records: 1 | read group jobs, read topic orders
             AcknowledgeRecords | queue: "jobs" member_id: $member partition {topic_id: $orders} entries {type: TYPE_REJECT count: 1} | read group jobs, read topic orders
             ListDeadRecords | queue: "jobs" partition {topic_id: $orders} | describe group jobs, describe topic orders

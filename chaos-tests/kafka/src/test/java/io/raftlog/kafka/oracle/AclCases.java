@@ -156,8 +156,8 @@ final class AclCases {
 
     private static final String SHARE_MEMBER = new Uuid(1, 2).toString();
 
-    /** The queues that exist from the start. A reset would disturb their sessions. */
-    static final List<String> FETCHED_QUEUES = List.of("fetching", "acknowledging");
+    /** The queues that exist from the start. A reset would disturb the sessions of the first two. */
+    static final List<String> QUEUES = List.of("fetching", "acknowledging", "described", "emptied");
 
     private AclCases() {}
 
@@ -265,7 +265,7 @@ final class AclCases {
             case SHARE_GROUP_DESCRIBE ->
                 List.of(sending(
                         b -> new ShareGroupDescribeRequestData()
-                                .setGroupIds(List.of(queue(b, "described"), OTHER_GROUP))
+                                .setGroupIds(List.of("described", OTHER_GROUP))
                                 .setIncludeAuthorizedOperations(true),
                         group(DESCRIBE, "described")));
             case SHARE_FETCH -> List.of(sending(b -> shareFetch(b, "fetching"), group(READ, "fetching"), topic(READ)));
@@ -296,13 +296,13 @@ final class AclCases {
                 List.of(sending(
                         b -> new DescribeShareGroupOffsetsRequestData()
                                 .setGroups(List.of(new DescribeShareGroupOffsetsRequestGroup()
-                                        .setGroupId(queue(b, "listed"))
+                                        .setGroupId("described")
                                         .setTopics(topics(name ->
                                                 new DescribeShareGroupOffsetsRequestData
                                                                 .DescribeShareGroupOffsetsRequestTopic()
                                                         .setTopicName(name)
                                                         .setPartitions(PARTITION_0))))),
-                        group(DESCRIBE, "listed"),
+                        group(DESCRIBE, "described"),
                         topic(DESCRIBE)));
             case ALTER_SHARE_GROUP_OFFSETS ->
                 List.of(sending(b -> alterQueue("altered"), group(READ, "altered"), topic(READ)));
@@ -319,14 +319,14 @@ final class AclCases {
         };
     }
 
-    private static ApiMessage shareJoin(String group) {
+    static ShareGroupHeartbeatRequestData shareJoin(String group) {
         return new ShareGroupHeartbeatRequestData()
                 .setGroupId(group)
                 .setMemberId(SHARE_MEMBER)
                 .setSubscribedTopicNames(List.of(TOPIC));
     }
 
-    private static ApiMessage shareFetch(SecuredBroker b, String group) {
+    static ApiMessage shareFetch(SecuredBroker b, String group) {
         var request = new ShareFetchRequestData()
                 .setGroupId(group)
                 .setMemberId(SHARE_MEMBER)
@@ -341,7 +341,7 @@ final class AclCases {
         return request;
     }
 
-    /** Creates or resets a queue, and returns its name. */
+    /** Resets a queue, and returns its name. */
     private static String queue(SecuredBroker b, String group) {
         b.require(alterQueue(group), 0);
         return group;

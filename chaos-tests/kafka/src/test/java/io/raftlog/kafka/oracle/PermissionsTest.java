@@ -61,6 +61,9 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData.ShareFetchableTopicResponse;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
@@ -398,6 +401,31 @@ class PermissionsTest {
 
         broker.grant(transaction(WRITE, id), group(READ, GROUP));
         assertThat(errors(initProducer(id), 4)).doesNotContainAnyElementsOf(DENIED.values());
+    }
+
+    /** Otherwise such a user could use up the queues of the topic's partitions. */
+    @Test
+    void aMemberThatMayOnlyDescribeATopicCreatesNoQueueInIt() {
+        broker.grant(group(READ, "onlookers"), topic(DESCRIBE));
+        var heartbeat = AclCases.shareJoin("onlookers");
+        ShareGroupHeartbeatResponseData joined = broker.user.send(heartbeat, 1);
+        heartbeat.setMemberEpoch(joined.memberEpoch());
+
+        assertThat(errors(heartbeat, 1)).containsExactly(Errors.TOPIC_AUTHORIZATION_FAILED);
+        assertThat(broker.admin
+                        .<ShareFetchResponseData>send(AclCases.shareFetch(broker, "onlookers"), 1)
+                        .responses())
+                .flatMap(ShareFetchableTopicResponse::partitions)
+                .map(partition -> Errors.forCode(partition.errorCode()))
+                .containsExactly(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+
+        broker.grant(group(READ, "onlookers"), topic(READ));
+        Broker.await("an assignment", () -> {
+            ShareGroupHeartbeatResponseData response = broker.user.send(heartbeat, 1);
+            heartbeat.setMemberEpoch(response.memberEpoch());
+            return response.assignment() != null
+                    && !response.assignment().topicPartitions().isEmpty();
+        });
     }
 
     @Test

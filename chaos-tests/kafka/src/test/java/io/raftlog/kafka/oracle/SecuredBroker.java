@@ -269,7 +269,7 @@ final class SecuredBroker implements AutoCloseable {
         require(settings, 1);
         joinConsumerGroup();
         require(streamsJoin(STREAMS_GROUP, TOPIC), 0);
-        AclCases.FETCHED_QUEUES.forEach(queue -> require(AclCases.alterQueue(queue), 0));
+        AclCases.QUEUES.forEach(queue -> require(AclCases.alterQueue(queue), 0));
 
         producerId = admin.<InitProducerIdResponseData>send(initProducer(OPEN_TRANSACTION), 4)
                 .producerId();

@@ -348,6 +348,11 @@
   matches:
     - {api: ShareAcknowledge, request: 'firstOffset=7, lastOffset=7,', field: '.*partitions\[0].errorCode', kafka: INVALID_RECORD_STATE, raftlog: NONE}
 
+- subject: a member of a share group that may describe a topic, but not read it
+  kafka: creates the group's state in the topic, and fails with `TOPIC_AUTHORIZATION_FAILED` when it fetches
+  raftlog: creates none. If there is none, its second heartbeat gets that error
+  reason: a partition has at most 100 queues
+
 - subject: a share session
   kafka: belongs to a group and a member
   raftlog: belongs to a user and a connection too. A fetch for a group that does not exist gets `UNKNOWN_TOPIC_OR_PARTITION`

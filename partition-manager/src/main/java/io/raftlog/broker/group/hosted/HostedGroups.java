@@ -25,6 +25,7 @@ import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataLeadership;
 import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.GroupHeartbeatRequest;
@@ -232,7 +233,15 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
                 })
                 .thenCompose(response -> request.getMemberEpoch() == LEAVE_EPOCH
                         ? CompletableFuture.completedFuture(response)
-                        : translate(groupId, () -> true, queues.afterHeartbeat(groupId, request.getStart()))
+                        : translate(
+                                        groupId,
+                                        () -> true,
+                                        queues.afterHeartbeat(
+                                                groupId,
+                                                ByteStrings.uuid(request.getMemberId())
+                                                        .toString(),
+                                                request.getStart(),
+                                                topics -> true))
                                 .thenApply(waits -> waits
                                         ? response.toBuilder()
                                                 .setHeartbeatIntervalMs(HostedQueues.WAITING_HEARTBEAT_MS)

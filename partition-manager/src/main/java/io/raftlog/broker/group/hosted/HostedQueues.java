@@ -70,26 +70,29 @@ final class HostedQueues {
     /**
      * Creates the queue where a heartbeat has found it missing. Completes with whether the member should soon send another
      * heartbeat, and fails if a partition refuses the queue for good.
+     *
+     * @param mayCreate is asked about the names of the topics, if there are any. It may throw
      */
-    CompletableFuture<Boolean> afterHeartbeat(String groupId, QueueStart start) {
+    CompletableFuture<Boolean> afterHeartbeat(
+            String groupId, String memberId, QueueStart start, Predicate<Set<String>> mayCreate) {
         return groups.submit(epoch -> epoch.read("queue-heartbeat", (operations, end) -> {
                     if (operations.unsettled(groupId)) {
                         groups.settle(groupId);
                     }
-                    if (operations.queues().tryBeginRestore(groupId)
-                            && !operations.queues().isIncomplete(groupId)) {
+                    Set<String> missing = operations.queues().missingTopics(groupId, memberId);
+                    if (operations.queues().tryBeginRestore(groupId) && missing.isEmpty()) {
                         restore(groupId);
                     }
-                    return operations.queues().isIncomplete(groupId);
+                    return missing;
                 }))
-                .thenCompose(incomplete -> incomplete
-                        ? create(groupId, start)
+                .thenCompose(missing -> !missing.isEmpty() && mayCreate.test(missing)
+                        ? create(groupId, missing, start)
                                 .thenApply(created -> true)
                                 .completeOnTimeout(true, CREATION_WAIT_MS, TimeUnit.MILLISECONDS)
-                        : CompletableFuture.completedFuture(false));
+                        : CompletableFuture.completedFuture(!missing.isEmpty()));
     }
 
-    private CompletableFuture<Void> create(String groupId, QueueStart start) {
+    private CompletableFuture<Void> create(String groupId, Set<String> topics, QueueStart start) {
         var created = new CompletableFuture<Void>();
         CompletableFuture<Void> running = creating.putIfAbsent(groupId, created);
         if (running != null) {
@@ -100,7 +103,7 @@ final class HostedQueues {
                         epoch -> epoch.readLatest(
                                         "create-queue",
                                         groupId,
-                                        operations -> operations.queues().creations(groupId, start))
+                                        operations -> operations.queues().creations(groupId, topics, start))
                                 .thenCompose(planned -> sendAndRecord(epoch, groupId, planned)))
                 .whenComplete((failures, thrown) -> {
                     creating.remove(groupId);

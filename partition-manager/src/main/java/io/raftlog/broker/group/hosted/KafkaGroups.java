@@ -35,6 +35,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Uuid;
@@ -325,8 +326,21 @@ public final class KafkaGroups {
                 });
     }
 
+    /**
+     * A partition has room for few queues, so only a reader of the topic creates one. Another member may join, as on Kafka. Its next
+     * heartbeat gets the error that Kafka has for its fetch.
+     *
+     * @param readable by the topic's name
+     */
     public CompletableFuture<ShareGroupHeartbeatResponseData> shareHeartbeat(
-            RequestContext context, ShareGroupHeartbeatRequestData request) {
+            RequestContext context, ShareGroupHeartbeatRequestData request, Predicate<String> readable) {
+        Predicate<Set<String>> mayCreate = topics -> {
+            Set<String> denied = topics.stream().filter(readable.negate()).collect(Collectors.toSet());
+            if (!denied.isEmpty() && request.memberEpoch() > 0) {
+                throw new TopicAuthorizationException(denied);
+            }
+            return denied.isEmpty();
+        };
         QueueStart latest = QueueStart.newBuilder().setLatest(true).build();
         return memberHeartbeat(
                         context,
@@ -339,7 +353,7 @@ public final class KafkaGroups {
                 .thenCompose(response -> request.memberEpoch() < 0
                         ? CompletableFuture.completedFuture(response)
                         : groups.queues()
-                                .afterHeartbeat(request.groupId(), latest)
+                                .afterHeartbeat(request.groupId(), request.memberId(), latest, mayCreate)
                                 .thenApply(waits -> waits
                                         ? response.setHeartbeatIntervalMs(HostedQueues.WAITING_HEARTBEAT_MS)
                                         : response))

@@ -32,6 +32,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinatorShard;
 import org.apache.kafka.coordinator.group.generated.ShareGroupStatePartitionMetadataKey;
 import org.apache.kafka.coordinator.group.generated.ShareGroupStatePartitionMetadataValue;
 import org.apache.kafka.coordinator.group.generated.ShareGroupStatePartitionMetadataValue.TopicPartitionsInfo;
+import org.apache.kafka.coordinator.group.modern.share.ShareGroup;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 /**
@@ -119,9 +120,15 @@ final class QueueOperations {
         return partitions;
     }
 
-    /** Whether the queue waits to be created in some partitions. */
-    boolean isIncomplete(String groupId) {
-        return !index.queuePartitions(groupId).initializingTopics().isEmpty();
+    /** The topics of a member's subscription in which the queue waits to be created. */
+    Set<String> missingTopics(String groupId, String memberId) {
+        Set<String> subscribed = groups.find(groupId) instanceof ShareGroup group && group.hasMember(memberId)
+                ? group.members().get(memberId).subscribedTopicNames()
+                : Set.of();
+        return index.queuePartitions(groupId).initializingTopics().stream()
+                .map(TopicPartitionsInfo::topicName)
+                .filter(subscribed::contains)
+                .collect(Collectors.toSet());
     }
 
     /** Returns true once in each interval. */
@@ -141,18 +148,21 @@ final class QueueOperations {
     }
 
     /**
-     * The calls that create the queue where it is missing. In a partition that was added later, it starts at the beginning.
+     * The calls that create the queue where it is missing in these topics. In a partition that was added later, it starts at the beginning.
      *
      * @param start applies unless the group's settings say otherwise
      */
-    Map<PartitionId, QueueCall> creations(String groupId, QueueStart start) {
+    Map<PartitionId, QueueCall> creations(String groupId, Set<String> names, QueueStart start) {
         QueueStart configured = settings.queue(image.get().groupConfigs().of(groupId))
                 .start(time.milliseconds())
                 .orElse(start);
         Map<UUID, Integer> counts = topics.partitionCounts(groupId);
         Set<PartitionId> present = partitions(groupId);
         Map<PartitionId, QueueCall> calls = new HashMap<>();
-        for (PartitionId partition : existing(index.queuePartitions(groupId).initializingTopics())) {
+        List<TopicPartitionsInfo> missing = index.queuePartitions(groupId).initializingTopics().stream()
+                .filter(topic -> names.contains(topic.topicName()))
+                .toList();
+        for (PartitionId partition : existing(missing)) {
             boolean fromBeginning = present.contains(partition)
                     || partition.partition() >= counts.getOrDefault(partition.topicId(), Integer.MAX_VALUE);
             calls.put(
@@ -259,7 +269,8 @@ final class QueueOperations {
 
     /** Throws if a worker has come and gone since {@link #delete}, so that the queue may be in a partition again. */
     void requireDeleted(String groupId) {
-        if (isIncomplete(groupId) || !partitions(groupId).isEmpty()) {
+        if (!index.queuePartitions(groupId).initializingTopics().isEmpty()
+                || !partitions(groupId).isEmpty()) {
             throw Errors.NON_EMPTY_GROUP.exception();
         }
     }

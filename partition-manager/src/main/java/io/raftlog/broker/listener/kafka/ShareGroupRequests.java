@@ -68,7 +68,11 @@ final class ShareGroupRequests {
 
     void serveIn(KafkaApis apis) {
         apis.<ShareGroupHeartbeatRequest>serve(
-                ApiKeys.SHARE_GROUP_HEARTBEAT, (context, request) -> groups.shareHeartbeat(context, request.data()));
+                ApiKeys.SHARE_GROUP_HEARTBEAT,
+                (context, request) -> groups.shareHeartbeat(
+                        context,
+                        request.data(),
+                        topic -> backend.access(context).check(READ, Optional.of(topic)) == Errors.NONE));
         apis.<DescribeShareGroupOffsetsRequest>serve(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, (context, request) -> {
             RequestAccess access = backend.access(context);
             return Futures.inBatches(

@@ -231,7 +231,7 @@ class HostileGroupRequestsProperties {
                     .setMemberId(member)
                     .setMemberEpoch(mostly(epoch(member), 0, -1, -2))
                     .setSubscribedTopicNames(oneIn(4) ? null : list(1, i -> topic(TOPIC)));
-            send(kafka.shareHeartbeat(latest(ApiKeys.SHARE_GROUP_HEARTBEAT), request)
+            send(kafka.shareHeartbeat(latest(ApiKeys.SHARE_GROUP_HEARTBEAT), request, topic -> true)
                     .thenAccept(response -> learn(member, response.memberEpoch())));
         }
 
