@@ -14,6 +14,7 @@ import io.raftlog.broker.api.InFlightLimit;
 import io.raftlog.broker.api.LeaderHandler;
 import io.raftlog.broker.api.LeaderQueryHandler;
 import io.raftlog.broker.api.ListOffsetsHandler;
+import io.raftlog.broker.api.MemberReservations;
 import io.raftlog.broker.api.MembershipHandler;
 import io.raftlog.broker.api.MetadataHandler;
 import io.raftlog.broker.api.NodeStatusHandler;
@@ -410,8 +411,11 @@ record Serving(
                 config.transactions(),
                 producerIds::next,
                 node.clock());
+        var reservations = MemberReservations.of(
+                config.nodeId(), routing, consensus.liveness()::suspects, peers, node.clock(), threads.requests());
+        node.resources().add(reservations.serve(peers));
         var queues = new QueueHandler(
-                config.nodeId(),
+                reservations,
                 routing,
                 config.timing().groups(),
                 node.budgets().responses(),

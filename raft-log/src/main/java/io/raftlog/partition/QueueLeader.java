@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -180,6 +181,11 @@ public final class QueueLeader {
             String name, String worker, List<Acknowledgement> all, QueuePolicy policy, long nowMs) {
         wakeIf(queue(name, nowMs).acknowledge(worker, all, policy, nowMs));
         return latest.copy();
+    }
+
+    /** See {@link LedQueue#isHeldBy}. It waits for an acquisition in progress. */
+    public synchronized boolean isHeldBy(String name, Predicate<String> workers, long nowMs) {
+        return led.containsKey(name) && led.get(name).isHeldBy(workers, nowMs);
     }
 
     /** See {@link LedQueue#release}. */

@@ -240,7 +240,12 @@ class PartitionStateMachineTest {
             }
         };
         return queues.acquire(
-                "jobs", new Demand("worker", 10, false, true), QUEUE_POLICY, Isolation.READ_COMMITTED, unbounded, 0);
+                "jobs",
+                new Demand("worker", 10, false, Demand.LastDelivery.PREFERRED),
+                QUEUE_POLICY,
+                Isolation.READ_COMMITTED,
+                unbounded,
+                0);
     }
 
     private void commitNext() {

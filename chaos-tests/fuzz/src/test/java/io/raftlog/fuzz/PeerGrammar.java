@@ -20,6 +20,7 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.peer.v1.AnnounceEpoch;
 import io.raftlog.peer.v1.BacklogRequest;
 import io.raftlog.peer.v1.LeaderQuery;
+import io.raftlog.peer.v1.PauseMember;
 import io.raftlog.peer.v1.Ping;
 import io.raftlog.peer.v1.ReadLeaseRequest;
 import io.raftlog.peer.v1.RequestPreVotes;
@@ -61,6 +62,7 @@ final class PeerGrammar {
                 call("ping", Ping.getDescriptor()),
                 call("pre-votes", RequestPreVotes.getDescriptor()),
                 call("leader-queries", LeaderQuery.getDescriptor()),
+                call("pause-member", PauseMember.getDescriptor()),
                 call("describe-quorum", Empty.getDescriptor()),
                 call("metadata-presence", Empty.getDescriptor()),
                 call("recovery-survey", SurveyRequest.getDescriptor()),

@@ -33,9 +33,11 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -47,6 +49,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The promise of queues, with Kafka's share consumer, its tools, the SDK and the commands. */
 @Slow("node processes, and a failover")
@@ -130,10 +134,52 @@ class QueueTest {
         awaitCounts(new QueueCounts(0, 0, 0, 1, 0, 0));
         try (var commands = new Commands(folder, cluster.bootstrapServers())) {
             assertThat(commands.run("group dead workers")).containsPattern("jobs +0 +2 +3 +delivery limit +- +job-2");
+            assertThat(commands.run("group config workers --unset share.delivery.count.limit"))
+                    .contains("share.auto.offset.reset=earliest")
+                    .doesNotContain("limit");
             assertThat(commands.run("group retry workers --apply")).contains("retried 1 dead record");
             assertThat(commands.run("consume jobs --queue workers -e")).isEqualTo("job-2\n");
         }
         assertThat(counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0));
+    }
+
+    /** The worker releases all that a poll returned with a poison job, which is what its crash would do. */
+    @ParameterizedTest
+    @ValueSource(strings = {"batch_optimized", "record_limit"})
+    void poisonJobsInThePartitionsOfSeveralNodesTakeNoOtherJobWithThem(String mode) throws Exception {
+        int partitions = 8;
+        int jobs = 200;
+        configure(Map.of("share.delivery.count.limit", "2"));
+        client.admin()
+                .createTopic(NewTopic.of("spread").withPartitions(partitions))
+                .get();
+        try (var producer = kafka.producer(Map.of("batch.size", 120))) {
+            IntStream.range(0, jobs)
+                    .forEach(job -> producer.send(
+                            new ProducerRecord<>("spread", job % partitions, null, job % 25 == 0 ? "poison" : "job")));
+        }
+        var lastDeliveries = new AtomicInteger();
+        try (var worker =
+                consumer(Map.of("max.poll.records", 5, "fetch.max.wait.ms", 50, "share.acquire.mode", mode))) {
+            worker.subscribe(List.of("spread"));
+            var ended = new AtomicInteger();
+            until(() -> {
+                List<ConsumerRecord<String, String>> records = poll(worker);
+                boolean crashes =
+                        records.stream().anyMatch(record -> record.value().equals("poison"));
+                boolean isLast = records.stream()
+                        .anyMatch(record -> record.deliveryCount().orElseThrow() == 2);
+                assertThat(!isLast || records.size() == 1)
+                        .as("a last delivery is alone: %s", records)
+                        .isTrue();
+                records.forEach(record ->
+                        worker.acknowledge(record, crashes ? AcknowledgeType.RELEASE : AcknowledgeType.ACCEPT));
+                lastDeliveries.addAndGet(isLast ? 1 : 0);
+                return ended.addAndGet(isLast || !crashes ? records.size() : 0) >= jobs;
+            });
+        }
+        assertThat(lastDeliveries).hasValueGreaterThan(jobs / 25);
+        awaitCounts(new QueueCounts(0, 0, 0, jobs / 25, 0, 0));
     }
 
     @Test
@@ -237,6 +283,7 @@ class QueueTest {
             assertThat(commands.run("consume jobs --queue workers -n 1")).isEqualTo("job-2\n");
             commands.run("group reset-offsets workers --to end --apply");
             assertThat(counts().waiting()).isZero();
+            assertThat(commands.run("group undo workers")).contains("finished records after them come again");
             commands.run("group undo workers --apply");
             assertThat(counts().waiting()).isEqualTo(2);
         }
@@ -302,16 +349,14 @@ class QueueTest {
     }
 
     private KafkaShareConsumer<String, String> consumer() {
-        var consumer = new KafkaShareConsumer<>(
-                kafka.with(Map.of(
-                        "group.id",
-                        QUEUE,
-                        "share.acknowledgement.mode",
-                        "explicit",
-                        "share.acquire.mode",
-                        "record_limit")),
-                new StringDeserializer(),
-                new StringDeserializer());
+        return consumer(Map.of());
+    }
+
+    private KafkaShareConsumer<String, String> consumer(Map<String, Object> settings) {
+        Map<String, Object> all = new HashMap<>(Map.of(
+                "group.id", QUEUE, "share.acknowledgement.mode", "explicit", "share.acquire.mode", "record_limit"));
+        all.putAll(settings);
+        var consumer = new KafkaShareConsumer<>(kafka.with(all), new StringDeserializer(), new StringDeserializer());
         consumer.subscribe(List.of(TOPIC));
         return consumer;
     }

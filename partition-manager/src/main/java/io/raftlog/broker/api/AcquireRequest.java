@@ -13,6 +13,7 @@ import java.util.Map;
  * <p>Immutable.
  *
  * @param acknowledgements are applied first, and share a Raft entry with the acquisition
+ * @param idle whether the worker says that it has no record. Kafka's protocol cannot, so {@link MemberReservations} finds out
  * @param maxBytes exceeded if the first batch alone is larger
  * @param known a batch of each partition that the worker has kept
  */

@@ -2,6 +2,8 @@ package io.raftlog.broker.api;
 
 import static io.raftlog.broker.access.Permission.Operation.READ;
 
+import io.raftlog.broker.api.MemberReservations.Grant;
+import io.raftlog.broker.api.MemberReservations.Member;
 import io.raftlog.broker.config.QueueSettings;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
@@ -13,6 +15,7 @@ import io.raftlog.partition.QueueLeader.Acquired;
 import io.raftlog.partition.queue.Acknowledgement;
 import io.raftlog.partition.queue.Acquisition;
 import io.raftlog.partition.queue.Demand;
+import io.raftlog.partition.queue.Demand.LastDelivery;
 import io.raftlog.protocol.v1.AcquireRecordsRequest;
 import io.raftlog.record.RecordBatch;
 import java.time.Duration;
@@ -28,10 +31,11 @@ import org.jspecify.annotations.Nullable;
 
 /** An acquisition in progress. A round that has acquired records is the last one, so no delivery is counted in vain. */
 final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatches.Response {
-    /** The delay before another round if memory was short, or if a last delivery has to wait for its turn. */
-    private static final long RETRY_MS = 50;
+    /** The delay before another round if memory was short, or if a reservation is pending. */
+    private static final long RETRY_MS = 20;
 
     private final QueueHandler handler;
+    private final MemberReservations reservations;
     private final AcquireRequest request;
     private final int maxBytes;
     private final Lease lease;
@@ -43,6 +47,7 @@ final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatche
     private final List<CompletableFuture<?>> commits = new ArrayList<>();
     private final List<Supplier<CompletableFuture<Void>>> changes = new ArrayList<>();
     private AcquireRecordsRequest.@Nullable KnownBatch known;
+    private Grant grant = Grant.ORDINARY;
     private boolean hasAcknowledged;
     private boolean available;
     private boolean wantsIdle;
@@ -52,6 +57,7 @@ final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatche
 
     PendingAcquire(
             QueueHandler handler,
+            MemberReservations reservations,
             AcquireRequest request,
             int maxBytes,
             Lease lease,
@@ -60,6 +66,7 @@ final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatche
             Executor executor) {
         super(executor);
         this.handler = handler;
+        this.reservations = reservations;
         this.request = request;
         this.maxBytes = maxBytes;
         this.lease = lease;
@@ -116,14 +123,51 @@ final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatche
         changes.clear();
         dueMs = Long.MAX_VALUE;
         wantsIdle = false;
+        QueueSettings settings = handler.settings(request.worker().queue());
+        if (request.worker().protocol() == QueueWorker.Protocol.SDK) {
+            search(request.idle() ? LastDelivery.PREFERRED : LastDelivery.NEVER, settings, nowMs);
+        } else if (request.maxRecords() == 0) {
+            search(LastDelivery.NEVER, settings, nowMs);
+        } else {
+            acquireWithGrant(request.worker().key(), settings, nowMs);
+        }
+    }
+
+    private void acquireWithGrant(Member member, QueueSettings settings, long nowMs) {
+        boolean hasWaited = grant == Grant.NOTHING;
+        grant = reservations.grant(member, settings.kafka().lockMs(), nowMs);
+        // In record_limit mode, Kafka's consumer fetches from one node at a time. It must get on to the one that has
+        // reserved it.
+        urgent |= hasWaited && grant == Grant.NOTHING;
+        if (grant == Grant.LAST) {
+            if (search(LastDelivery.ONLY, settings, nowMs) > 0) {
+                reservations.delivered(member);
+                return;
+            }
+            reservations.cancel(member);
+            grant = Grant.ORDINARY;
+        }
+        if (grant == Grant.ORDINARY) {
+            search(LastDelivery.NEVER, settings, nowMs);
+        }
+        if (wantsIdle) {
+            reservations.reserve(member);
+        }
+        if (wantsIdle || grant == Grant.NOTHING) {
+            dueMs = Math.min(dueMs, nowMs + RETRY_MS);
+        }
+    }
+
+    /** Returns the number of acquired records. */
+    private int search(LastDelivery lastDelivery, QueueSettings settings, long nowMs) {
         QueueWorker worker = request.worker();
-        QueueSettings settings = handler.settings(worker.queue());
-        List<PartitionId> partitions = handler.rotated(request.partitions());
-        boolean mayTakeLast = request.idle() && handler.isTurnForLastDeliveries(worker, nowMs);
         int records = 0;
-        for (PartitionId id : partitions) {
+        for (PartitionId id : handler.rotated(request.partitions())) {
             var demand = new Demand(
-                    worker.id(), request.maxRecords() - records, request.wholeBatches(), mayTakeLast && records == 0);
+                    worker.id(),
+                    request.maxRecords() - records,
+                    request.wholeBatches(),
+                    records == 0 ? lastDelivery : LastDelivery.NEVER);
             known = request.known().get(id);
             Acquired found;
             try {
@@ -140,9 +184,10 @@ final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatche
             note(id, found, nowMs);
             records += acquisition.records();
             if (acquisition.alone() || (records > 0 && (records >= request.maxRecords() || bytes >= maxBytes))) {
-                return;
+                break;
             }
         }
+        return records;
     }
 
     private void note(PartitionId id, Acquired found, long nowMs) {
@@ -170,7 +215,9 @@ final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatche
 
     @Override
     public boolean tryAdd(int batchBytes) {
-        boolean fits = (bytes == 0 || batchBytes <= maxBytes - bytes) && lease.tryAcquire(batchBytes);
+        boolean fits = !reservations.isPaused(request.worker().key(), grant, clock.millis())
+                && (bytes == 0 || batchBytes <= maxBytes - bytes)
+                && lease.tryAcquire(batchBytes);
         bytes += fits ? batchBytes : 0;
         return fits;
     }

@@ -32,7 +32,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
@@ -49,10 +48,7 @@ public final class QueueHandler {
     /** The limit on the batches of one response, which is held in memory until its deliveries are committed. */
     private static final int MAX_BYTES = 1 << 20;
 
-    /** See {@link #isTurnForLastDeliveries}. A turn is followed by a pause of the same length. */
-    private static final long TURN_MS = 500;
-
-    private final int nodeId;
+    private final MemberReservations reservations;
     private final Routing routing;
     private final GroupSettings settings;
     private final MemoryPool memory;
@@ -66,7 +62,7 @@ public final class QueueHandler {
      * @param clock the cluster time
      */
     public QueueHandler(
-            int nodeId,
+            MemberReservations reservations,
             Routing routing,
             GroupSettings settings,
             MemoryPool memory,
@@ -74,7 +70,7 @@ public final class QueueHandler {
             InstantSource clock,
             Executor executor,
             NodeMeter meter) {
-        this.nodeId = nodeId;
+        this.reservations = reservations;
         this.routing = routing;
         this.settings = settings;
         this.memory = memory;
@@ -114,7 +110,14 @@ public final class QueueHandler {
         }
         Duration maxWait = Collections.min(List.of(request.maxWait(), FetchHandler.MAX_WAIT));
         CompletableFuture<AcquireReply> reply = new PendingAcquire(
-                        this, request, Math.min(request.maxBytes(), MAX_BYTES), lease, timer, clock, executor)
+                        this,
+                        reservations,
+                        request,
+                        Math.min(request.maxBytes(), MAX_BYTES),
+                        lease,
+                        timer,
+                        clock,
+                        executor)
                 .start(timer, maxWait, /* rechecks= */ true);
         reply.thenAccept(done -> done.acquired()
                 .forEach((id, found) -> meter.fetched(id, found.batches().remaining())));
@@ -126,18 +129,6 @@ public final class QueueHandler {
         List<PartitionId> rotated = new ArrayList<>(partitions);
         Collections.rotate(rotated, ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE));
         return rotated;
-    }
-
-    /**
-     * Kafka's consumer fetches from all leaders at once. So two of them could each give it a last delivery, and the one that
-     * crashes it would take the other along. The nodes therefore take turns, by the cluster time.
-     */
-    boolean isTurnForLastDeliveries(QueueWorker worker, long nowMs) {
-        Set<Integer> nodes = routing.image().nodes().keySet();
-        return worker.protocol() == QueueWorker.Protocol.SDK
-                || nodes.size() < 2
-                || nowMs / TURN_MS % (2L * nodes.size())
-                        == 2 * nodes.stream().filter(node -> node < nodeId).count();
     }
 
     Acquired acquire(
@@ -214,6 +205,7 @@ public final class QueueHandler {
     /** Releases the records of a worker that is gone. A failure is ignored, because the locks end with the leadership. */
     public CompletableFuture<?> release(QueueWorker worker, Collection<PartitionId> partitions) {
         QueuePolicy policy = policy(worker, settings(worker.queue()));
+        reservations.cancel(worker.key());
         return onExecutor(() -> Futures.all(partitions.stream()
                 .map(id -> atLeader(id, leader -> leader.release(worker.queue(), worker.id(), policy, clock.millis()))
                         .handle((released, failure) -> true))

@@ -5,12 +5,27 @@ package io.raftlog.broker.api;
  *
  * <p>Immutable.
  *
- * @param id names the holder of locks. Another user must not be able to choose the same one
+ * @param member is the same on every node. Another user must not be able to choose the same one
+ * @param connection is empty if the worker's locks outlive its connection. It has no space
  * @param view is asked before each read, so a request that waits gets no records after its ACL is deleted
  */
-public record QueueWorker(String queue, String id, Protocol protocol, CallerView view) {
+public record QueueWorker(String queue, String member, String connection, Protocol protocol, CallerView view) {
     public enum Protocol {
         KAFKA,
         SDK
+    }
+
+    /** Names the holder of locks. */
+    public String id() {
+        return connection + " " + member;
+    }
+
+    MemberReservations.Member key() {
+        return new MemberReservations.Member(queue, member);
+    }
+
+    /** The member of an {@link #id}. */
+    static String memberOf(String id) {
+        return id.substring(id.indexOf(' ') + 1);
     }
 }

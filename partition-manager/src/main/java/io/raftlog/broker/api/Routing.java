@@ -15,6 +15,7 @@ import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.io.UncheckedIOException;
+import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -39,6 +40,10 @@ public final class Routing {
 
     Optional<LocalPartition> find(PartitionId id) {
         return partitions.find(id);
+    }
+
+    Collection<LocalPartition> all() {
+        return partitions.all();
     }
 
     MetadataImage image() {

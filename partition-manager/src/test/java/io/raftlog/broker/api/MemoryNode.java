@@ -315,7 +315,13 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
 
     QueueHandler queues() {
         return new QueueHandler(
-                NODE,
+                MemberReservations.of(
+                        NODE,
+                        routing,
+                        node -> false,
+                        PeerPorts.DISCONNECTED,
+                        InstantSource.fixed(Instant.EPOCH),
+                        Runnable::run),
                 routing,
                 GROUP_SETTINGS,
                 new MemoryPool(FETCH_MEMORY),

@@ -7,6 +7,12 @@ package io.raftlog.partition.queue;
  *
  * @param maxRecords 0 to learn whether there are records, without acquiring any
  * @param wholeBatches whether {@code maxRecords} is exceeded to reach the end of a batch (KIP-1206)
- * @param idle whether the worker has no other record, so that it can take a last delivery
  */
-public record Demand(String worker, int maxRecords, boolean wholeBatches, boolean idle) {}
+public record Demand(String worker, int maxRecords, boolean wholeBatches, LastDelivery lastDelivery) {
+    /** Whether the worker takes a record's last delivery. It may do so only if it has no other record, of any partition. */
+    public enum LastDelivery {
+        NEVER,
+        PREFERRED,
+        ONLY
+    }
+}

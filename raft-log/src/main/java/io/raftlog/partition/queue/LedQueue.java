@@ -14,6 +14,7 @@ import io.raftlog.protocol.v1.QueueStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Decides on the leader what becomes of a queue's records. It changes the speculative state at once, and passes each change
@@ -196,6 +197,13 @@ public final class LedQueue {
         }
     }
 
+    /** Whether one of these workers has a lock that has not expired. */
+    public boolean isHeldBy(Predicate<String> workers, long nowMs) {
+        return locks.within(queues.logStartOffset(), Long.MAX_VALUE).stream()
+                .anyMatch(lock -> lock.value().deadlineMs() > nowMs
+                        && workers.test(lock.value().holder()));
+    }
+
     /** Releases all records of a worker that is gone. Returns whether it had any. */
     public boolean release(String worker, QueuePolicy policy, long nowMs) {
         List<Range<Lock>> held = locks.all().stream()
@@ -302,27 +310,19 @@ public final class LedQueue {
         Acquisition run() {
             List<Piece> ordinary = new ArrayList<>();
             List<Piece> last = new ArrayList<>();
-            // Kafka's consumer may fetch again before its application has seen the records.
-            boolean idle = demand.idle();
-            boolean holdsLast = false;
             for (Piece piece : expire(policy, nowMs)) {
                 long freeMs =
                         Math.max(lockedUntil(piece, policy), piece.progress().notBeforeMs());
                 if (freeMs > nowMs) {
                     dueMs = Math.min(dueMs, freeMs);
-                    boolean isOwn = piece.lock().holder().equals(demand.worker());
-                    idle &= !isOwn;
-                    holdsLast |= isOwn && isExhausted(piece, policy);
                 } else if (piece.first() < reader.endOffset()) {
                     (piece.progress().charged() == policy.deliveryLimit() - 1 ? last : ordinary).add(piece);
                 }
             }
-            if (holdsLast) {
-                return new Acquisition(List.of(), false, false, false, dueMs);
-            }
             ordinary.add(new Piece(state.next(), Long.MAX_VALUE, Progress.NEW, UNLOCKED));
             // A record that crashes its worker would take the records beside it to the delivery limit too.
-            alone = idle && !last.isEmpty();
+            alone = demand.lastDelivery() == Demand.LastDelivery.ONLY
+                    || (demand.lastDelivery() == Demand.LastDelivery.PREFERRED && !last.isEmpty());
             wanted = alone ? 1 : Math.max(1, demand.maxRecords());
             room = room(policy);
             for (Piece piece : alone ? last : ordinary) {
@@ -330,7 +330,7 @@ public final class LedQueue {
                     break;
                 }
             }
-            if (alone && deliveries.isEmpty()) {
+            if (alone && !last.isEmpty() && deliveries.isEmpty()) {
                 dueMs = nowMs;
             }
             return new Acquisition(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.partition.queue.Acquisition.Delivery;
+import io.raftlog.partition.queue.Demand.LastDelivery;
 import io.raftlog.partition.queue.QueueReader.Batch;
 import io.raftlog.partition.queue.QueueReader.Run;
 import io.raftlog.partition.v1.QueueChange;
@@ -42,7 +43,7 @@ class QueueProperties {
         var reader = new Reader(List.of(
                 new Batch(far, 0, List.of()), new Batch(far + 1, 0, List.of(new Run(far, far + 1)))));
         assertThat(run.queue
-                        .acquire(new Demand("a", 10, false, true), run.policy, reader, 10_000)
+                        .acquire(new Demand("a", 10, false, LastDelivery.PREFERRED), run.policy, reader, 10_000)
                         .deliveries())
                 .containsExactly(new Delivery(far, far + 1, 1, 0));
     }
@@ -53,7 +54,7 @@ class QueueProperties {
         var policy = new QueuePolicy(100_000, 5, 10, 100);
         var reader = new Reader(
                 List.of(new Batch(1, 9_000, List.of(new Run(0, 1))), new Batch(2, 0, List.of(new Run(1, 2)))));
-        var demand = new Demand("a", 10, false, true);
+        var demand = new Demand("a", 10, false, LastDelivery.PREFERRED);
 
         assertThat(run.queue.acquire(demand, policy, reader, 1_000).deliveries())
                 .containsExactly(new Delivery(1, 2, 1, 0));
@@ -131,7 +132,11 @@ class QueueProperties {
                 case 7 -> trim();
                 case 8 -> retryDead();
                 case 9, 10, 11, 12, 13 ->
-                    acquire(new Demand(worker(), 1 + random.nextInt(6), random.nextBoolean(), random.nextBoolean()));
+                    acquire(new Demand(
+                            worker(),
+                            1 + random.nextInt(6),
+                            random.nextBoolean(),
+                            List.of(LastDelivery.values()).get(random.nextInt(LastDelivery.values().length))));
                 default -> acknowledge();
             }
             check();
@@ -234,9 +239,12 @@ class QueueProperties {
             boolean hasRoom = unfinished() < policy.maxUnfinished();
             Predicate<Entry> isHeld =
                     entry -> entry.fate == Fate.OPEN && entry.holder.equals(demand.worker()) && entry.deadline > now;
-            boolean idle = demand.idle() && count(isHeld) == 0;
-            boolean isDue = count(isHeld.and(this::isExhausted)) == 0
-                    && count(entry -> isFree(entry) && (isLast(entry) ? idle : hasRoom || entry.deliveries > 0)) > 0;
+            assertThat(queue.isHeldBy(demand.worker()::equals, now)).isEqualTo(count(isHeld) > 0);
+            boolean idle = demand.lastDelivery() != LastDelivery.NEVER;
+            boolean takesOthers = demand.lastDelivery() != LastDelivery.ONLY;
+            boolean isDue = count(entry ->
+                            isFree(entry) && (isLast(entry) ? idle : takesOthers && (hasRoom || entry.deliveries > 0)))
+                    > 0;
             Acquisition got = queue.acquire(demand, policy, new Reader(log), now);
             assertThat(got.records() > 0)
                     .as("an available record is delivered, whatever else is unfinished")
@@ -246,7 +254,7 @@ class QueueProperties {
             for (Delivery delivery : got.deliveries()) {
                 for (Entry entry : model.subList((int) delivery.first(), (int) delivery.end())) {
                     assertThat(isFree(entry)).as("%s is available", delivery).isTrue();
-                    assertThat(!isLast(entry) || (got.records() == 1 && idle))
+                    assertThat(isLast(entry) ? got.records() == 1 && idle : takesOthers)
                             .as("a last delivery is alone")
                             .isTrue();
                     assertThat(delivery.count()).as("the delivery count").isEqualTo(++entry.deliveries);
@@ -322,7 +330,7 @@ class QueueProperties {
         void drain() {
             now += 1_000;
             check();
-            var demand = new Demand("a", 5, false, true);
+            var demand = new Demand("a", 5, false, LastDelivery.PREFERRED);
             for (List<Delivery> got = acquire(demand); !got.isEmpty(); got = acquire(demand)) {
                 for (Delivery each : got) {
                     queue.acknowledge(

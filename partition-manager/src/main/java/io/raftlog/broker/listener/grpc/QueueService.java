@@ -81,7 +81,7 @@ final class QueueService {
                 QueuesGrpc.getQueueHeartbeatMethod(),
                 request -> Stream.concat(
                                 Stream.of(READ.group(request.getQueue())),
-                                request.getTopicsList().stream().map(DESCRIBE::topic))
+                                request.getTopicsList().stream().map(READ::topic))
                         .toList(),
                 groups::heartbeat);
         endpoints.bind(
@@ -123,6 +123,7 @@ final class QueueService {
         return new QueueWorker(
                 queue,
                 Protos.uuid("member_id", memberId) + " " + caller.principal(),
+                "",
                 QueueWorker.Protocol.SDK,
                 api.view(caller));
     }

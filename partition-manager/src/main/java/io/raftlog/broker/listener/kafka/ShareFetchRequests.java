@@ -167,7 +167,7 @@ final class ShareFetchRequests {
                 readable,
                 Math.max(0, request.maxRecords()),
                 request.shareAcquireMode() != RECORD_LIMIT_MODE,
-                /* idle= */ true,
+                /* idle= */ false,
                 request.maxBytes(),
                 Duration.ofMillis(errors.isEmpty() ? Math.max(0, request.maxWaitMs()) : 0),
                 Map.of()));
@@ -188,7 +188,8 @@ final class ShareFetchRequests {
     private QueueWorker worker(RequestContext context, ShareSessions.Key key) {
         return new QueueWorker(
                 key.groupId(),
-                context.connectionId + "/" + key.memberId(),
+                key.memberId().length() + " " + key.memberId() + key.principal(),
+                context.connectionId,
                 QueueWorker.Protocol.KAFKA,
                 backend.api().view(KafkaGroups.callerOf(context)));
     }
