@@ -58,13 +58,16 @@ public final class MemberReservations {
         CompletableFuture<PauseMemberResponse> call(int peer, PauseMember request);
     }
 
-    /** Its fields are guarded by itself. */
+    /** Guards its fields, except the volatile one. */
     private static final class Reservation {
         /** Until then, the other nodes have paused the member, and it has none of their records. */
         long confirmedUntilMs;
 
         boolean inFlight;
         boolean hasDelivered;
+
+        /** A round may reserve a member just after its session has ended, and then nobody cancels. */
+        volatile long expiresMs;
     }
 
     private final Node node;
@@ -166,6 +169,7 @@ public final class MemberReservations {
     }
 
     private Grant grant(Member member, Reservation reservation, long lockMs, long nowMs) {
+        reservation.expiresMs = nowMs + 2 * lockMs;
         boolean holdsRecords = node.holdsRecords(member, nowMs);
         synchronized (reservation) {
             if (holdsRecords && !reservation.hasDelivered) {
@@ -209,15 +213,20 @@ public final class MemberReservations {
     }
 
     /** Call it when a last delivery waits, and the member has not got it. */
-    void reserve(Member member) {
-        reservations.putIfAbsent(member, new Reservation());
+    void reserve(Member member, long lockMs, long nowMs) {
+        reservations.values().removeIf(each -> each.expiresMs < nowMs);
+        var reservation = new Reservation();
+        reservation.expiresMs = nowMs + 2 * lockMs;
+        reservations.putIfAbsent(member, reservation);
     }
 
     /** Call it when the member has got a last delivery. */
     void delivered(Member member) {
-        Reservation reservation = reservations.computeIfAbsent(member, key -> new Reservation());
-        synchronized (reservation) {
-            reservation.hasDelivered = true;
+        Reservation reservation = reservations.get(member);
+        if (reservation != null) {
+            synchronized (reservation) {
+                reservation.hasDelivered = true;
+            }
         }
     }
 

@@ -136,8 +136,7 @@ final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatche
     private void acquireWithGrant(Member member, QueueSettings settings, long nowMs) {
         boolean hasWaited = grant == Grant.NOTHING;
         grant = reservations.grant(member, settings.kafka().lockMs(), nowMs);
-        // In record_limit mode, Kafka's consumer fetches from one node at a time. It must get on to the one that has
-        // reserved it.
+        // In record_limit mode Kafka's consumer fetches from one node at a time, so a paused member must not wait here.
         urgent |= hasWaited && grant == Grant.NOTHING;
         if (grant == Grant.LAST) {
             if (search(LastDelivery.ONLY, settings, nowMs) > 0) {
@@ -151,7 +150,7 @@ final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatche
             search(LastDelivery.NEVER, settings, nowMs);
         }
         if (wantsIdle) {
-            reservations.reserve(member);
+            reservations.reserve(member, settings.kafka().lockMs(), nowMs);
         }
         if (wantsIdle || grant == Grant.NOTHING) {
             dueMs = Math.min(dueMs, nowMs + RETRY_MS);

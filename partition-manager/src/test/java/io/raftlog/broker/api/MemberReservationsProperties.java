@@ -49,7 +49,7 @@ class MemberReservationsProperties {
 
         cluster.suspects.addAll(List.of(0, 2));
         assertThat(second.grant(MEMBER, LOCK_MS, 0)).isEqualTo(Grant.ORDINARY);
-        second.reserve(MEMBER);
+        second.reserve(MEMBER, LOCK_MS, 0);
         assertThat(second.grant(MEMBER, LOCK_MS, 0)).isEqualTo(Grant.LAST);
     }
 
@@ -132,7 +132,7 @@ class MemberReservationsProperties {
                     held++;
                 }
                 if (last > 0) {
-                    reservations.reserve(MEMBER);
+                    reservations.reserve(MEMBER, LOCK_MS, 0);
                 }
             }
         }
