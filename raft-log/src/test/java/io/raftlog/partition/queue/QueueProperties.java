@@ -9,6 +9,7 @@ import io.raftlog.partition.queue.QueueReader.Batch;
 import io.raftlog.partition.queue.QueueReader.Run;
 import io.raftlog.partition.v1.QueueChange;
 import io.raftlog.partition.v1.StoredQueues;
+import io.raftlog.protocol.v1.DeadRange;
 import io.raftlog.protocol.v1.QueueCounts;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,6 +63,34 @@ class QueueProperties {
                 .isEmpty();
         assertThat(run.queue.acquire(demand, policy, reader, 9_100).deliveries())
                 .containsExactly(new Delivery(0, 1, 1, 0));
+    }
+
+    @Example
+    void toFreeHeapAllButTheNewestDeadRangesAreOnlyCounted() {
+        var run = new Simulation(new Random(1));
+        var policy = new QueuePolicy(100, 5, 1_000, 0);
+        var reader = new Reader(List.of(new Batch(300, 0, List.of(new Run(0, 300)))));
+        run.queue.acquire(new Demand("a", 300, false, LastDelivery.NEVER), policy, reader, 0);
+        run.queue.acknowledge(
+                "a",
+                LongStream.range(0, 300)
+                        .mapToObj(offset -> new Acknowledgement(
+                                offset,
+                                offset + 1,
+                                offset % 2 == 0 ? Acknowledgement.Type.REJECT : Acknowledgement.Type.ACCEPT,
+                                1,
+                                0))
+                        .toList(),
+                policy,
+                0);
+
+        run.queue.unlistDead();
+
+        assertThat(run.queue.dead()).hasSize(100).first().returns(100L, DeadRange::getFirstOffset);
+        assertThat(run.queue.status(policy, 300, 300, 0).getCounts())
+                .returns(150L, QueueCounts::getDead)
+                .returns(50L, QueueCounts::getUnlisted);
+        assertThat(run.follower.toProto()).isEqualTo(run.leader.toProto());
     }
 
     private record Reader(List<Batch> log) implements QueueReader {
