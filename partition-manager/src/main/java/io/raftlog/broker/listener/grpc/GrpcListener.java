@@ -9,9 +9,6 @@ import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.broker.listener.network.HeaderLogin;
@@ -26,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 
 /**
@@ -55,16 +53,17 @@ public final class GrpcListener implements AutoCloseable {
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(30);
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MIN_CLIENT_KEEP_ALIVE = Duration.ofSeconds(5);
-    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMillis(500);
+    static final Duration SHUTDOWN_TIMEOUT = Duration.ofMillis(500);
 
     private final Server server;
     private final NodeAddress listen;
-    private final EventLoopGroup network;
+    private final CallThreads threads;
+    private final AtomicBoolean closed = new AtomicBoolean();
 
-    private GrpcListener(Server server, NodeAddress listen, EventLoopGroup network) {
+    private GrpcListener(Server server, NodeAddress listen, CallThreads threads) {
         this.server = server;
         this.listen = listen;
-        this.network = network;
+        this.threads = threads;
     }
 
     /**
@@ -88,15 +87,14 @@ public final class GrpcListener implements AutoCloseable {
             Optional<IntFunction<Optional<NodeAddress>>> addresses)
             throws IOException {
         CallerErrorLogFilter.install();
-        GrpcEndpoints endpoints = services.bind(executor);
+        var threads = new CallThreads(executor);
+        GrpcEndpoints endpoints = services.bind(threads);
         List<ServerServiceDefinition> all = endpoints.services().stream()
                 .map(service -> MessageGuard.around(service, services.api()))
                 .toList();
         var limits = new CallLimits(budgets, services.api().quotas(), all, CALL_TIMEOUT, tls, logins);
-        EventLoopGroup network = new MultiThreadIoEventLoopGroup(
-                new DefaultThreadFactory("raftlog-network", true), NioIoHandler.newFactory());
         try {
-            NettyServerBuilder builder = limits.install(builder(listen, executor, network));
+            NettyServerBuilder builder = limits.install(builder(listen, threads, threads.network()));
             addresses.map(ListenerAddresses::new).ifPresent(builder::intercept);
             builder.intercept(new ClusterIdInterceptor(clusterId));
             Server server = CallLogin.install(builder)
@@ -109,9 +107,9 @@ public final class GrpcListener implements AutoCloseable {
                     .maxConnectionIdle(maxIdle.toMillis(), TimeUnit.MILLISECONDS)
                     .addServices(all)
                     .build();
-            return new GrpcListener(server.start(), listen, network);
+            return new GrpcListener(server.start(), listen, threads);
         } catch (IOException | RuntimeException e) {
-            network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            threads.release();
             throw e;
         }
     }
@@ -151,7 +149,9 @@ public final class GrpcListener implements AutoCloseable {
             server.shutdownNow();
             Thread.currentThread().interrupt();
         } finally {
-            network.shutdownGracefully(0, SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            if (!closed.getAndSet(true)) {
+                threads.release();
+            }
         }
     }
 }

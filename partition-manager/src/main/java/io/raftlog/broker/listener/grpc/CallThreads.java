@@ -1,0 +1,58 @@
+package io.raftlog.broker.listener.grpc;
+
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The threads of a gRPC server. It runs the callbacks of calls, and keeps the event loops alive until the last has returned. A
+ * callback may still be queued when the server has terminated, and gRPC logs an error if it then finds no event loop.
+ *
+ * <p>Thread-safe.
+ */
+final class CallThreads implements Executor {
+    private final EventLoopGroup network = new MultiThreadIoEventLoopGroup(
+            new DefaultThreadFactory("raftlog-network", true), NioIoHandler.newFactory());
+    private final Executor executor;
+
+    /** One for each unfinished callback, and one for the server. */
+    private final AtomicInteger references = new AtomicInteger(1);
+
+    /** @param executor runs the callbacks */
+    CallThreads(Executor executor) {
+        this.executor = executor;
+    }
+
+    EventLoopGroup network() {
+        return network;
+    }
+
+    @Override
+    public void execute(Runnable callback) {
+        references.incrementAndGet();
+        try {
+            executor.execute(() -> {
+                try {
+                    callback.run();
+                } finally {
+                    release();
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            release();
+            throw e;
+        }
+    }
+
+    /** Call it once, when the server has terminated. */
+    void release() {
+        if (references.decrementAndGet() == 0) {
+            network.shutdownGracefully(0, GrpcListener.SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        }
+    }
+}
