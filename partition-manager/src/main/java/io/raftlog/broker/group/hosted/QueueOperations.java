@@ -123,7 +123,8 @@ final class QueueOperations {
     /** The topics of a member's subscription in which the queue waits to be created. */
     Set<String> missingTopics(String groupId, String memberId) {
         Set<String> subscribed = groups.find(groupId) instanceof ShareGroup group && group.hasMember(memberId)
-                ? group.members().get(memberId).subscribedTopicNames()
+                ? group.getOrMaybeCreateMember(memberId, /* createIfNotExists= */ false)
+                        .subscribedTopicNames()
                 : Set.of();
         return index.queuePartitions(groupId).initializingTopics().stream()
                 .map(TopicPartitionsInfo::topicName)
