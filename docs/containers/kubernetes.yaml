@@ -64,7 +64,7 @@ spec:
                   matchLabels: {app.kubernetes.io/name: raftlog}
       containers:
         - name: raftlog
-          image: raftlog:0.1.0-SNAPSHOT
+          image: raftlog:0.9.0
           env:
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

@@ -53,7 +53,7 @@ final class NetworkHosts implements AutoCloseable {
             mount --bind "$1-log" /var/log
             rm -rf /var/log/*
             ln -s log/journal.txt /var/journal
-            tar -czf /var/download/raftlog-0.1.0.tar.gz -C "$3" raftlog-0.1.0
+            tar -czf /var/download/raftlog-0.9.0.tar.gz -C "$3" raftlog-0.9.0
             cp "$3/cluster.pem" /var/download
             cp "$4" /usr/local/bin/systemctl
             echo "$2 is on"
@@ -106,7 +106,7 @@ final class NetworkHosts implements AutoCloseable {
 
     /** @param folder the directory for the machines' files */
     static NetworkHosts on(Path folder, int count) throws IOException {
-        writeDistribution(folder, "0.1.0");
+        writeDistribution(folder, "0.9.0");
         OwnerOnly.write(
                 folder.resolve("cluster.pem"),
                 ClusterAuthority.create(Instant.now()).toPem());

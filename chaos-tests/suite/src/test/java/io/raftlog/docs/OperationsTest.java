@@ -107,8 +107,8 @@ class OperationsTest {
                         until [ -s /var/raftlog.status ]; do sleep 0.1; done
                         grep ^RestartPreventExitStatus= /etc/systemd/system/raftlog.service | grep -wf /var/raftlog.status
                         """);
-            case "download 0.2.0" -> hosts.download(machine, "0.2.0");
-            case "run 0.2.0", "runs 0.1.0" ->
+            case "download 0.9.1" -> hosts.download(machine, "0.9.1");
+            case "run 0.9.1", "runs 0.9.0" ->
                 assertThat(hosts.run(machine, "cat /proc/$(cat /var/raftlog.pid)/cmdline"))
                         .contains("raftlog-cli-" + what.split(" ")[1] + ".jar");
             case "is a new cluster" -> {

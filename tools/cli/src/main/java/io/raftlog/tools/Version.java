@@ -9,7 +9,7 @@ import java.util.Properties;
 public final class Version {
     private Version() {}
 
-    /** The version, such as {@code 0.1.0-SNAPSHOT}. */
+    /** The version, such as {@code 0.9.0}. */
     public static String current() {
         Properties properties = new Properties();
         try (InputStream in = Version.class.getResourceAsStream("version.properties")) {
