@@ -230,7 +230,14 @@ public final class MemberReservations {
         }
     }
 
-    /** Call it when no last delivery is left, or the member is gone. */
+    /** Call it when a session's locks are released. A newer session of the member may hold a last delivery by then. */
+    void cancelIfIdle(Member member, long nowMs) {
+        if (reservations.containsKey(member) && !node.holdsRecords(member, nowMs)) {
+            cancel(member);
+        }
+    }
+
+    /** Call it when no last delivery is left. */
     void cancel(Member member) {
         if (reservations.remove(member) != null) {
             var unused = callPeers(member, 0);

@@ -205,11 +205,15 @@ public final class QueueHandler {
     /** Releases the records of a worker that is gone. A failure is ignored, because the locks end with the leadership. */
     public CompletableFuture<?> release(QueueWorker worker, Collection<PartitionId> partitions) {
         QueuePolicy policy = policy(worker, settings(worker.queue()));
-        reservations.cancel(worker.key());
-        return onExecutor(() -> Futures.all(partitions.stream()
-                .map(id -> atLeader(id, leader -> leader.release(worker.queue(), worker.id(), policy, clock.millis()))
-                        .handle((released, failure) -> true))
-                .toList()));
+        return onExecutor(() -> {
+            List<CompletableFuture<Boolean>> releases = partitions.stream()
+                    .map(id -> atLeader(
+                                    id, leader -> leader.release(worker.queue(), worker.id(), policy, clock.millis()))
+                            .handle((released, failure) -> true))
+                    .toList();
+            reservations.cancelIfIdle(worker.key(), clock.millis());
+            return Futures.all(releases);
+        });
     }
 
     public CompletableFuture<List<DeadRange>> dead(String queue, PartitionId id) {

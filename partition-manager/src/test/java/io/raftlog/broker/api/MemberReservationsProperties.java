@@ -68,7 +68,8 @@ class MemberReservationsProperties {
 
         void step() {
             SimulatedNode node = nodes.get(random.nextInt(nodes.size()));
-            switch (random.nextInt(6)) {
+            switch (random.nextInt(7)) {
+                case 6 -> node.closeOldSession();
                 case 0 -> node.acknowledge();
                 case 1, 2 -> node.round();
                 default -> {
@@ -112,6 +113,13 @@ class MemberReservationsProperties {
             last += !holdsLast && cluster.random.nextBoolean() ? held : 0;
             held = 0;
             holdsLast = false;
+        }
+
+        /** The member's locks here, if any, belong to its newer session. */
+        void closeOldSession() {
+            if (granted == Grant.NOTHING && cluster.random.nextInt(20) == 0) {
+                reservations.cancelIfIdle(MEMBER, 0);
+            }
         }
 
         /** Makes a decision, or acts on it as {@link PendingAcquire} does. */
