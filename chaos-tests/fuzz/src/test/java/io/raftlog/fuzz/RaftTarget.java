@@ -154,7 +154,7 @@ final class RaftTarget implements FuzzTarget {
 
     @Override
     public void recover() throws Exception {
-        if (wasRemoved() || inputs >= INPUTS_PER_NODE || !staysRegistered()) {
+        if (hasStopped() || inputs >= INPUTS_PER_NODE || !staysRegistered()) {
             node.restart();
             // Tolerate a timeout: the node never becomes ready if an input has taken over its metadata group.
             node.node()
@@ -168,17 +168,19 @@ final class RaftTarget implements FuzzTarget {
         }
     }
 
-    /** Asks the node for its status. A failure is allowed only if a command has removed the node from the cluster. */
-    private boolean wasRemoved() {
+    /** Asks the node for its status. A failure is allowed only if a command has removed the node, or a recovery restarts it. */
+    private boolean hasStopped() {
         try {
             node.cluster().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
             return false;
         } catch (StatusRuntimeException e) {
-            assertThat(node.node().stopped())
-                    .as("%s", e)
-                    .failsWithin(TIMEOUT)
-                    .withThrowableThat()
-                    .withCauseInstanceOf(NodeStartException.class);
+            if (!node.node().needsRestart()) {
+                assertThat(node.node().stopped())
+                        .as("%s", e)
+                        .failsWithin(TIMEOUT)
+                        .withThrowableThat()
+                        .withCauseInstanceOf(NodeStartException.class);
+            }
             return true;
         }
     }
