@@ -15,6 +15,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.raftlog.broker.login.Logins;
 import io.raftlog.model.ScramCredential;
 import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.AlterUserRequest;
@@ -27,6 +28,7 @@ import io.raftlog.tier.Slow;
 import io.raftlog.tls.CertifiedKey;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
@@ -43,6 +45,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.UnsupportedCallbackException;
@@ -119,6 +123,7 @@ class KafkaLoginTest {
     @AfterAll
     static void stopNode() {
         NODE_LOG.detachAppender(LOG);
+        ((Logger) LoggerFactory.getLogger(Logins.class)).setLevel(null);
         cluster.close();
         issuer.close();
     }
@@ -538,6 +543,32 @@ class KafkaLoginTest {
 
     private static PartitionId orders() {
         return TestClient.partition(cluster.metadata().getTopics(0).getTopicId(), 0);
+    }
+
+    /** The node notices the close while it reads, or while it writes its part of the handshake. */
+    @Test
+    void aClientThatLeavesDuringTheTlsHandshakeIsNoWarning() throws Exception {
+        InetAddress client = InetAddress.getLoopbackAddress();
+        ((Logger) LoggerFactory.getLogger(Logins.class)).setLevel(Level.INFO);
+        int before = LOG.list.size();
+        for (int i = 0; i < 20; i++) {
+            SSLEngine tls = SSLContext.getDefault().createSSLEngine();
+            tls.setUseClientMode(true);
+            ByteBuffer hello = ByteBuffer.allocate(tls.getSession().getPacketBufferSize());
+            tls.wrap(ByteBuffer.allocate(0), hello);
+            try (var socket = new Socket(client, port.address().port())) {
+                socket.setSoLinger(i % 2 == 0, 0);
+                socket.getOutputStream().write(hello.array(), 0, hello.position());
+                if (i % 4 < 2) {
+                    assertThat(socket.getInputStream().read()).isNotNegative();
+                }
+            }
+        }
+
+        eventually().untilAsserted(() -> assertLogged("closed during the TLS handshake"));
+        assertThat(List.copyOf(LOG.list).stream().skip(before))
+                .noneMatch(event -> event.getLevel() == Level.WARN
+                        && event.getFormattedMessage().contains("handshake"));
     }
 
     private static CertifiedKey certificate(String user) {

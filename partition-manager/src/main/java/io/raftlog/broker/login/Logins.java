@@ -142,6 +142,7 @@ public final class Logins implements AutoCloseable {
     private final Passwords passwords = new Passwords();
     private final Optional<Tokens> tokens;
     private final ThrottledLog log = new ThrottledLog(LOG::warn, System::nanoTime);
+    private final ThrottledLog infoLog = new ThrottledLog(LOG::info, System::nanoTime);
     private final Set<Session> sessions = ConcurrentHashMap.newKeySet();
 
     /** Whether the last {@link #maintain} found the copy {@link Freshness#EXPIRED}. Requests read this instead. */
@@ -394,7 +395,11 @@ public final class Logins implements AutoCloseable {
      * @return what the client may know
      */
     public Refusal reject(Caller stranger, Rejection rejection, String detail) {
-        report(stranger, "", NONE, rejection, detail);
+        if (rejection == Rejection.ABANDONED_HANDSHAKE) {
+            infoLog.log(rejection, stranger.address(), () -> rejection.logLine(stranger, "", detail));
+        } else {
+            report(stranger, "", NONE, rejection, detail);
+        }
         return rejection.refusal();
     }
 

@@ -45,6 +45,12 @@ public enum Rejection {
     NO_TLS("it speaks no TLS, and this port requires it", ErrorCode.TLS_REQUIRED, "this port requires TLS", ""),
     UNEXPECTED_TLS("it speaks TLS, and this port does not", ErrorCode.TLS_HANDSHAKE_FAILED, "this port has no TLS", ""),
     BAD_HANDSHAKE("the TLS handshake failed", ErrorCode.TLS_HANDSHAKE_FAILED, "the TLS handshake failed", ""),
+    /** Kafka's clients connect ahead of need, so one that closes soon after its start causes this. */
+    ABANDONED_HANDSHAKE(
+            "the connection was closed during the TLS handshake",
+            ErrorCode.TLS_HANDSHAKE_FAILED,
+            "the TLS handshake failed",
+            ""),
     MALFORMED("malformed login", AUTHENTICATION_FAILED, "the login is malformed", Hidden.SEE_LOG),
     TIMEOUT("it has not logged in within the time limit", ErrorCode.UNAUTHENTICATED, "the login took too long", ""),
     UNAVAILABLE(

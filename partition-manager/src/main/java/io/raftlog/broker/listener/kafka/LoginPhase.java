@@ -143,10 +143,7 @@ final class LoginPhase extends ByteToMessageDecoder {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) throws Exception {
         if (event instanceof Transport.Refused refused) {
-            reject(
-                    context,
-                    refused.hasKeys() ? Rejection.BAD_HANDSHAKE : Rejection.UNEXPECTED_TLS,
-                    refused.hasKeys() ? refused.cause() : "");
+            reject(context, refused.rejection(), refused.detail());
         } else if (event instanceof Transport transport) {
             if (transport instanceof Transport.Encrypted tls) {
                 encrypted = true;

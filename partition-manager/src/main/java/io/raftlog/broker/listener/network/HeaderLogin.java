@@ -49,10 +49,7 @@ public record HeaderLogin(String listener, Optional<Logins> logins) {
 
     /** Tells the operator why a handshake has failed. */
     public void report(Channel connection, Transport.Refused refused) {
-        reject(
-                stranger(connection, refused),
-                refused.hasKeys() ? Rejection.BAD_HANDSHAKE : Rejection.UNEXPECTED_TLS,
-                refused.hasKeys() ? refused.cause() : "");
+        reject(stranger(connection, refused), refused.rejection(), refused.detail());
     }
 
     /**

@@ -8,8 +8,10 @@ import io.netty.channel.PendingWriteQueue;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
+import io.raftlog.broker.login.Rejection;
 import io.raftlog.common.Throwables;
 import io.raftlog.protocol.Names;
+import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.X509Certificate;
@@ -21,6 +23,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
@@ -86,7 +89,7 @@ final class TlsDetector extends ChannelDuplexHandler {
             context.fireChannelRead(bytes);
         } else if (handshakes.isEmpty()) {
             bytes.release();
-            refuse(context, new Transport.Refused(false, "the client speaks TLS, and this port does not"));
+            refuse(context, new Transport.Refused(Rejection.UNEXPECTED_TLS, ""));
         } else {
             beginHandshake(context, handshakes.get(), bytes);
         }
@@ -113,7 +116,7 @@ final class TlsDetector extends ChannelDuplexHandler {
             context.pipeline().remove(ReadLimit.class).resume(context);
             open(context, new Transport.Encrypted(clientCertificates(tls)));
         } else {
-            refuse(context, new Transport.Refused(true, describe(completion.cause())));
+            refuse(context, refusalOf(completion.cause()));
         }
     }
 
@@ -127,12 +130,18 @@ final class TlsDetector extends ChannelDuplexHandler {
         }
     }
 
+    /** Netty wraps a failed write in an {@link SSLException}, so the root cause tells whether the connection is gone. */
+    private static Transport.Refused refusalOf(Throwable failure) {
+        Throwable cause = Throwables.rootCause(failure);
+        return cause instanceof IOException && !(cause instanceof SSLException)
+                ? new Transport.Refused(Rejection.ABANDONED_HANDSHAKE, "")
+                : new Transport.Refused(Rejection.BAD_HANDSHAKE, describe(failure));
+    }
+
     /** Sanitizes the cause, because it may quote a certificate or bytes that the client has sent. */
     private static String describe(Throwable failure) {
         Throwable cause = Throwables.rootCause(failure);
-        if (failure instanceof ClosedChannelException) {
-            return "the connection was closed during the handshake";
-        }
+
         String message = Names.printable(Throwables.message(cause));
         // The JDK's message about an expired certificate is only a date.
         return cause instanceof CertificateExpiredException ? "its certificate has expired (" + message + ")" : message;
@@ -162,7 +171,7 @@ final class TlsDetector extends ChannelDuplexHandler {
         if (tls == null) {
             context.fireExceptionCaught(cause);
         } else {
-            refuse(context, new Transport.Refused(true, describe(cause)));
+            refuse(context, refusalOf(cause));
         }
     }
 

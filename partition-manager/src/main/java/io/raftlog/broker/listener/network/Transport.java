@@ -1,5 +1,6 @@
 package io.raftlog.broker.listener.network;
 
+import io.raftlog.broker.login.Rejection;
 import java.security.cert.X509Certificate;
 import java.util.List;
 
@@ -23,7 +24,7 @@ public sealed interface Transport {
     /**
      * The client began a TLS handshake that did not succeed. The connection is closed after this event.
      *
-     * @param hasKeys false if the port has no TLS
+     * @param detail may be empty
      */
-    record Refused(boolean hasKeys, String cause) implements Transport {}
+    record Refused(Rejection rejection, String detail) implements Transport {}
 }
