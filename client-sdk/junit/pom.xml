@@ -81,6 +81,56 @@
 
   <profiles>
     <profile>
+      <!-- This module is the last of the SDK, so it compares all of the SDK with the released API. See docs/reference/stability.md. -->
+      <id>lint</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.github.siom79.japicmp</groupId>
+            <artifactId>japicmp-maven-plugin</artifactId>
+            <version>0.27.0</version>
+            <executions>
+              <execution>
+                <id>released-api</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>cmp</goal>
+                </goals>
+                <configuration>
+                  <oldVersion>
+                    <file>
+                      <path>${project.basedir}/../released-api.jar</path>
+                    </file>
+                  </oldVersion>
+                  <newVersions>
+                    <configurationFile>
+                      <path>${project.basedir}/../protocol/target/raftlog-protocol-${project.version}.jar</path>
+                    </configurationFile>
+                    <configurationFile>
+                      <path>${project.basedir}/../client/target/raftlog-client-unshaded-${project.version}.jar</path>
+                    </configurationFile>
+                    <configurationFile>
+                      <path>${project.build.directory}/${project.build.finalName}.jar</path>
+                    </configurationFile>
+                  </newVersions>
+                  <parameter>
+                    <accessModifier>protected</accessModifier>
+                    <onlyBinaryIncompatible>true</onlyBinaryIncompatible>
+                    <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                    <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
+                    <ignoreMissingClasses>true</ignoreMissingClasses>
+                    <excludes>
+                      <exclude>io.raftlog.protocol.v1</exclude>
+                    </excludes>
+                  </parameter>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- The nodes start faster from the distribution, which has a class archive in this profile. The JVM that
            LeftBehindTest starts still runs them from raftlog-node, as the fast tier does. -->
       <id>full</id>
