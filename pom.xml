@@ -8,12 +8,22 @@
   <packaging>pom</packaging>
   <name>raftlog</name>
   <description>Event streaming on consensus: topics, partitions and consumers; every partition a Raft group.</description>
+  <url>${raftlog.url}</url>
   <licenses>
     <license>
       <name>Apache-2.0</name>
       <url>https://www.apache.org/licenses/LICENSE-2.0</url>
     </license>
   </licenses>
+  <developers>
+    <developer>
+      <name>The raftlog authors</name>
+    </developer>
+  </developers>
+  <scm>
+    <url>${raftlog.url}</url>
+    <connection>scm:git:${raftlog.url}</connection>
+  </scm>
 
   <modules>
     <module>client-sdk</module>
@@ -34,6 +44,8 @@
     <skipTests>false</skipTests>
     <jar.skipIfEmpty>false</jar.skipIfEmpty>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
+    <!-- The project has no public address yet. tools/release/build replaces this one. -->
+    <raftlog.url>https://raftlog.invalid</raftlog.url>
 
     <ratis.version>3.3.0</ratis.version>
     <grpc.version>1.85.1</grpc.version>
@@ -660,7 +672,7 @@
 
   <profiles>
     <profile>
-      <!-- "mvn -P lint" runs the static checks: format, Error Prone, NullAway and the *Rules classes. A
+      <!-- "mvn -P lint" runs the static checks: format, Error Prone, NullAway, japicmp and the *Rules classes. A
            warning is an error. It deletes all classes first, because the compiler checks only what it compiles. -->
       <id>lint</id>
       <build>
@@ -819,7 +831,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Builds the release artifacts: an archive, a Debian package and a container image. -->
+      <!-- The profile of tools/release/build. -->
       <id>release</id>
       <modules>
         <module>tools/release</module>

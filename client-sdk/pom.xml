@@ -10,6 +10,7 @@
   <artifactId>raftlog-client-sdk</artifactId>
   <packaging>pom</packaging>
   <name>raftlog client SDK</name>
+  <description>The parent of the libraries for applications.</description>
 
   <modules>
     <module>protocol</module>
@@ -29,6 +30,43 @@
       <modules>
         <module>examples/starter</module>
       </modules>
+    </profile>
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.4.0</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <excludePackageNames>*.internal,*.internal.*,io.raftlog.junit.nodes,io.raftlog.protocol.v1</excludePackageNames>
+                  <doclint>all,-missing</doclint>
+                  <quiet>true</quiet>
+                  <locale>en_US</locale>
+                  <bottom>Apache License 2.0</bottom>
+                  <detectOfflineLinks>false</detectOfflineLinks>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>long</id>

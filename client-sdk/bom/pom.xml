@@ -10,6 +10,26 @@
   <packaging>pom</packaging>
   <name>raftlog BOM</name>
   <description>The versions of raftlog's artifacts for applications.</description>
+  <url>${raftlog.url}</url>
+  <licenses>
+    <license>
+      <name>Apache-2.0</name>
+      <url>https://www.apache.org/licenses/LICENSE-2.0</url>
+    </license>
+  </licenses>
+  <developers>
+    <developer>
+      <name>The raftlog authors</name>
+    </developer>
+  </developers>
+  <scm>
+    <url>${raftlog.url}</url>
+    <connection>scm:git:${raftlog.url}</connection>
+  </scm>
+
+  <properties>
+    <raftlog.url>https://raftlog.invalid</raftlog.url>
+  </properties>
 
   <dependencyManagement>
     <dependencies>

@@ -13,11 +13,6 @@
   <name>raftlog release</name>
   <description>What is installed: archive, Debian package, container image, and the list of what is in them.</description>
 
-  <properties>
-    <!-- A distributor of the package sets this with -Ddeb.maintainer. The project has no mailbox. -->
-    <deb.maintainer>The raftlog authors &lt;maintainers@raftlog.invalid&gt;</deb.maintainer>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.raftlog</groupId>
