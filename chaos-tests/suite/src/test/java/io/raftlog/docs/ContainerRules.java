@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.tools.Version;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,20 +18,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks the configuration that a node gets from the image's entry point, the Compose file and the StatefulSet.
+ * Checks the configuration that a node gets from the image's entry point and the Compose file.
  * {@link ContainersTest} starts these nodes.
  */
 class ContainerRules {
     @TempDir
     private Path folder;
-
-    static Stream<List<Container>> clusters() throws IOException {
-        return Stream.of(Container.ofCompose(), Container.ofStatefulSet());
-    }
 
     @Test
     void withoutSettingsTheImageIsASingleNodeForPublishedPorts() throws Exception {
@@ -74,22 +70,22 @@ class ContainerRules {
         assertThat(throughEntrypoint(given, "server start")).containsAllEntriesOf(given);
     }
 
-    @ParameterizedTest
-    @MethodSource("clusters")
-    void theContainersAreThreeSecuredNodesOfThisVersion(List<Container> containers) throws Exception {
-        String version = Pattern.compile("<version>(.+)</version>")
-                .matcher(Repository.read("pom.xml"))
-                .results()
-                .findFirst()
-                .orElseThrow()
-                .group(1);
+    @Test
+    void theChartHasThisVersion() throws IOException {
+        assertThat(Repository.read(HelmChartTest.CHART + "/Chart.yaml").lines())
+                .contains("version: " + Version.current(), "appVersion: " + Version.current());
+    }
+
+    @Test
+    void theContainersAreThreeSecuredNodesOfThisVersion() throws Exception {
+        List<Container> containers = Container.ofCompose();
         assertThat(containers).hasSize(3);
 
         for (Container container : containers) {
             Map<String, String> environment = throughEntrypoint(container.environment(), "server start");
             NodeConfig config = NodeConfig.load(null, environment, Map.of());
 
-            assertThat(container.image()).isEqualTo("raftlog:" + version);
+            assertThat(container.image()).isEqualTo("raftlog:" + Version.current());
             assertThat(config.tls().files()).isPresent();
             assertThat(config.tls().off()).isFalse();
             assertThat(config.addresses().raftAdvertised().host()).isEqualTo(container.host());

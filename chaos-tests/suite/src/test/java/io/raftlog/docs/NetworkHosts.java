@@ -247,6 +247,16 @@ final class NetworkHosts implements AutoCloseable {
         run(machine, "tar -czf raftlog-%s.tar.gz -C '%s' raftlog-%s".formatted(version, folder, version));
     }
 
+    /** Gives the machine the files of the container image, so that {@code raftlog} is its entry point. */
+    void installImage(String machine) {
+        run(machine, """
+                tar -xzf raftlog-*.tar.gz -C /opt
+                ln -s /opt/raftlog-* /opt/raftlog
+                install '%s' /usr/local/bin/raftlog
+                mkdir -p /var/lib/raftlog /etc/raftlog
+                """.formatted(Repository.ROOT.resolve(Container.ENTRYPOINT)));
+    }
+
     private Process process(String machine) {
         return Objects.requireNonNull(machines.get(machine), machine);
     }
@@ -257,12 +267,17 @@ final class NetworkHosts implements AutoCloseable {
 
     /** Changes the machine's IP address, and updates {@code /etc/hosts} on all machines. */
     void move(String machine) {
+        changeAddress(machine);
+        publishNames();
+    }
+
+    /** Changes the machine's IP address, and leaves the names to the caller. */
+    void changeAddress(String machine) {
         String old = address(machine);
         int dot = old.lastIndexOf('.') + 1;
-        String address = old.substring(0, dot) + (Integer.parseInt(old.substring(dot)) + 100);
+        String address = old.substring(0, dot) + ((Integer.parseInt(old.substring(dot)) + 100) % 200);
         run(machine, "ip addr del " + old + "/24 dev eth0; ip addr add " + address + "/24 dev eth0");
         addresses.put(machine, address);
-        publishNames();
     }
 
     /** Disconnects the machine: all its packets are lost, and no connection is closed. */
@@ -296,5 +311,16 @@ final class NetworkHosts implements AutoCloseable {
     public void close() {
         machines.values().forEach(NetworkHosts::end);
         cables.close();
+    }
+
+    /** Returns the shell commands that set the variables. */
+    static String exports(Map<String, String> environment) {
+        return environment.entrySet().stream()
+                .map(each -> "export " + each.getKey() + "=" + quote(each.getValue()) + "\n")
+                .collect(Collectors.joining());
+    }
+
+    static String quote(String text) {
+        return "'" + text.replace("'", "'\\''") + "'";
     }
 }

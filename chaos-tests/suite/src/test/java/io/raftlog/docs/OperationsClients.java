@@ -88,23 +88,31 @@ final class OperationsClients {
     /** Starts the program against the cluster of rl1, rl2 and rl3. Its standard error goes to {@code folder}. */
     static Running start(NetworkHosts hosts, String machine, Loss loss, Path folder) throws IOException {
         hosts.run("rl1", "raftlog acl add load all topic '*'; raftlog acl add load all group '*'");
+        return start(hosts, machine, "rl1:9401,rl2:9401,rl3:9401 rl1:9092,rl2:9092,rl3:9092 " + loss, folder);
+    }
+
+    /** Starts the program with the arguments of {@link #main}. The user {@code load} must have its permissions. */
+    static Running start(NetworkHosts hosts, String machine, String arguments, Path folder) throws IOException {
         // Like the nodes, clients must not cache the old address of a machine for long.
         String script = "exec \"$JAVA_HOME/bin/java\" -Xmx256m -XX:TieredStopAtLevel=1 -Dsun.net.inetaddr.ttl=5"
                 + " -Dnetworkaddress.cache.ttl=5 " + OperationsClients.class.getName()
-                + " rl1:9401,rl2:9401,rl3:9401 rl1:9092,rl2:9092,rl3:9092 " + loss;
+                + " " + arguments;
         Path errors = folder.resolve("clients.txt");
         ProcessBuilder program = hosts.command(machine, script).redirectError(errors.toFile());
         program.environment().put("CLASSPATH", System.getProperty("java.class.path"));
         return new Running(program.start(), errors);
     }
 
-    /** The arguments are the bootstrap addresses of the SDK and of Kafka's client, and a {@link Loss}. */
+    /** The arguments are the bootstrap addresses of the SDK and of Kafka's client, a {@link Loss}, and optionally a file with the CAs to trust. */
     public static void main(String[] arguments) throws IOException {
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> fail(failure));
         ClusterAuthority authority = ClusterAuthority.read(Path.of("cluster.pem"));
         CertifiedKey user = authority.issueUser("load", Duration.ofDays(1), Instant.now());
+        Path trusted = arguments.length > 3
+                ? Path.of(arguments[3])
+                : Files.writeString(Path.of("trusted.pem"), authority.certificatesPem());
         RaftlogClient client = RaftlogClient.connect(ClientConfig.of(arguments[0])
-                .withTls(Tls.trusting(authority.certificates()))
+                .withTls(Tls.trusting(trusted))
                 .withCredentials(Credentials.certificate(user.key(), user.chain())));
         client.admin()
                 .createTopic(NewTopic.of(TOPIC).withPartitions(PARTITIONS))
@@ -116,7 +124,7 @@ final class OperationsClients {
                 Map.entry("request.timeout.ms", 10_000),
                 Map.entry("security.protocol", "SSL"),
                 Map.entry("ssl.truststore.type", "PEM"),
-                Map.entry("ssl.truststore.certificates", authority.certificatesPem()),
+                Map.entry("ssl.truststore.certificates", Files.readString(trusted)),
                 Map.entry("ssl.keystore.type", "PEM"),
                 Map.entry("ssl.keystore.key", user.keyPem()),
                 Map.entry("ssl.keystore.certificate.chain", user.chainPem()));

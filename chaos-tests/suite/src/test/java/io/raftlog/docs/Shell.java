@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Runs shell commands in a folder in which {@code ./raftlog} starts the current build. */
-final class Shell {
+public final class Shell {
     /** A command hangs if it prints nothing for this long. Its total duration depends on the machine's load. */
     private static final long IDLE_TIMEOUT_SECONDS = 120;
 
@@ -43,7 +43,7 @@ final class Shell {
     }
 
     /** The command that starts the packaged distribution if there is one, else the compiled classes. */
-    static String built() {
+    public static String built() {
         Optional<Path> distribution = Repository.distribution();
         if (distribution.isPresent()) {
             return "'" + distribution.get().resolve("bin/raftlog") + "'";

@@ -1,0 +1,272 @@
+package io.raftlog.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.raftlog.docs.OperationsClients.Loss;
+import io.raftlog.tier.LongRunning;
+import io.raftlog.tls.CertifiedKey;
+import io.raftlog.tls.ClusterAuthority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Installs the chart with Helm into {@link Kubernetes}, and operates it while {@link OperationsClients} write and read. The values
+ * are those of {@code docs/how-to/kubernetes.md}.
+ */
+@LongRunning("a control plane of Kubernetes, and four nodes on network hosts")
+class HelmChartTest {
+    static final String CHART = "tools/release/src/helm/raftlog";
+
+    private static final Map<String, String> ZONES = Map.of("rl1", "a", "rl2", "b", "rl3", "c", "rl4", "a");
+    private static final String CLIENT = "rl5";
+    private static final String CONTROL = "rl6";
+    private static final String DOMAIN = "raftlog." + Kubernetes.NAMESPACE + ".svc";
+    private static final Pattern VALUES = Pattern.compile("(?ms)^```yaml\n# (\\S+)\n(.*?)^```$");
+
+    /** The operators do not run, so their kinds accept any fields. */
+    private static final String KIND = """
+            apiVersion: apiextensions.k8s.io/v1
+            kind: CustomResourceDefinition
+            metadata: {name: %2$s.%1$s}
+            spec:
+              group: %1$s
+              scope: Namespaced
+              names: {plural: %2$s, kind: %3$s}
+              versions:
+                - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}
+            """;
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    private final ClusterAuthority companyCa = ClusterAuthority.create(Instant.now());
+    private NetworkHosts hosts;
+    private Kubernetes kubernetes;
+
+    @BeforeEach
+    void start() throws Exception {
+        assumeTrue(Kubernetes.unavailable().isEmpty(), () -> "no Kubernetes: " + Kubernetes.unavailable());
+        hosts = NetworkHosts.on(folder, 6);
+        ZONES.keySet().forEach(hosts::installImage);
+        hosts.installImage(CLIENT);
+        kubernetes = new Kubernetes(hosts, CONTROL, ZONES, CLIENT, folder);
+        kubernetes.create(KIND.formatted("cert-manager.io", "certificates", "Certificate"));
+        kubernetes.create(KIND.formatted("monitoring.coreos.com", "podmonitors", "PodMonitor"));
+        for (MatchResult file : VALUES.matcher(Repository.read("docs/how-to/kubernetes.md"))
+                .results()
+                .toList()) {
+            kubernetes.run("echo " + NetworkHosts.quote(file.group(2)) + " >" + file.group(1));
+        }
+        kubernetes.run("ln -s '" + Repository.ROOT.resolve(CHART) + "' chart");
+        Files.writeString(
+                folder.resolve("ca.pem"),
+                ClusterAuthority.read(folder.resolve("cluster.pem")).certificatesPem() + companyCa.certificatesPem());
+    }
+
+    @AfterEach
+    void stop() {
+        if (hosts != null) {
+            hosts.close();
+        }
+    }
+
+    @Test
+    void aClusterIsInstalledRolledAndGrownUnderLoad() throws Exception {
+        kubernetes.run("""
+                echo a-password-of-the-admin >admin.password
+                kubectl create secret generic raftlog-keys --from-file=cluster.pem --from-file=admin.password
+                helm install raftlog ./chart -f values.yaml -f outside.yaml -f metrics.yaml --set rollout.minReadySeconds=5
+                """);
+        awaitRollout(3);
+        assertRacks("a", "b", "c");
+        kubernetes.exec("raftlog-1", """
+                raftlog acl add load all topic '*'; raftlog acl add load all group '*'
+                echo a-password-of-prometheus | raftlog user create prometheus --monitor --password-from -
+                """);
+        String arguments = DOMAIN + ":9401 " + DOMAIN + ":9092 " + Loss.NONE + " " + folder.resolve("ca.pem");
+        var clients = OperationsClients.start(hosts, CLIENT, arguments, folder);
+        clients.check("the installation");
+        assertOutsideClientsAreServed(3);
+        assertScrapesSucceed();
+
+        kubernetes.holdBack("raftlog-1");
+        kubernetes.run(eviction("raftlog-1"));
+        kubernetes.await("the eviction", () -> !kubernetes.running().contains("raftlog-1"));
+        assertThat(kubernetes.run("! " + eviction("raftlog-2"))).contains("disruption budget");
+
+        // The update begins while a pod is down, and the controller deletes the last pod regardless.
+        kubernetes.run("helm upgrade raftlog ./chart --reuse-values -f certificate.yaml");
+        issueCertificate();
+        kubernetes.await(
+                "the update",
+                () -> kubernetes.get("pod raftlog-3").at("/metadata").has("deletionTimestamp"));
+        kubernetes.await(
+                "the hook of the last pod",
+                () -> !kubernetes.exec("raftlog-3", "pgrep -x timeout || true").isEmpty());
+        clients.check("an update while a pod is down");
+        kubernetes.release("raftlog-1");
+        kubernetes.await("the rolling update", () -> {
+            assertThat(kubernetes.running()).hasSizeGreaterThanOrEqualTo(2);
+            return isRolledOut(3);
+        });
+        clients.check("the rolling update");
+        assertThat(kubernetes.exec("raftlog-2", "raftlog cluster health --wait 60s"))
+                .contains("healthy");
+        assertOutsideClientsAreServed(3);
+        assertScrapesSucceed();
+
+        List<String> before = kubernetes.get("pods").findValuesAsText("uid");
+        kubernetes.run("helm upgrade raftlog ./chart --reuse-values --set replicas=4");
+        issueCertificate();
+        awaitRollout(4);
+        assertThat(kubernetes.get("pods").findValuesAsText("uid")).containsAll(before);
+        assertRacks("a", "a", "b", "c");
+        kubernetes.exec("raftlog-4", "raftlog cluster rebalance --apply --yes --wait");
+        clients.check("the growth");
+        assertOutsideClientsAreServed(4);
+
+        assertThat(kubernetes.run("! helm upgrade raftlog ./chart --reuse-values --set replicas=3"))
+                .contains("raftlog node drain");
+        kubernetes.exec("raftlog-1", "raftlog node drain 4 --yes --wait; raftlog node remove 4 --yes");
+        kubernetes.run("helm upgrade raftlog ./chart --reuse-values --set replicas=3 --set nodesRemoved=true");
+        kubernetes.await(
+                "the removal", () -> kubernetes.get("pods").required("items").size() == 3);
+        clients.check("the removal");
+    }
+
+    @Test
+    void otherValuesAreValidOrRefusedWithTheReason() throws Exception {
+        kubernetes.run("helm lint --strict ./chart");
+        for (String values : List.of("spread=hosts", "spread=none", "external.type=NodePort")) {
+            kubernetes.run("helm template raftlog ./chart --set " + values
+                    + " | kubectl apply --dry-run=server --warnings-as-errors -f -");
+        }
+        Map.of(
+                        "replicas=1", "replicas",
+                        "replica=5", "replica",
+                        "config.default.partitions=3", "config",
+                        "external.type=LoadBalancer", "{id}",
+                        "external.type=NodePort,certManager.issuerRef.name=ca", "cert-manager")
+                .forEach((values, reason) -> assertThat(
+                                kubernetes.run("! helm template raftlog ./chart --set " + values))
+                        .contains(reason));
+
+        assertThat(startOfSecondPod("--set spread=none,external.type=NodePort -f values.yaml")
+                        .lines())
+                .contains(
+                        "RAFTLOG_KAFKA_ADVERTISED=external://192.0.2.7:30102",
+                        "RAFTLOG_ADVERTISED=external://192.0.2.7:30402",
+                        "RAFTLOG_NODE_DOWN_AFTER_MS=1800000");
+        assertThat(startOfSecondPod("")).contains("spread=hosts").doesNotContain("RAFTLOG_");
+    }
+
+    /** Runs the command of a pod that has no zone, with a {@code raftlog} that prints its variables. */
+    private String startOfSecondPod(String options) throws IOException {
+        JsonNode pod = new ObjectMapper()
+                .readTree(kubernetes.run("helm template raftlog ./chart -s templates/statefulset.yaml " + options
+                        + " | kubectl create --dry-run=server -o json -f -"))
+                .requiredAt("/spec/template");
+        ((ObjectNode) pod.requiredAt("/metadata/labels")).put("apps.kubernetes.io/pod-index", "2");
+        Map<String, String> environment = Kubernetes.environment(pod, "192.0.2.7");
+        return kubernetes.run("printf '#!/bin/sh\\nenv' >/usr/local/bin/raftlog; chmod +x /usr/local/bin/raftlog\n"
+                + NetworkHosts.exports(environment)
+                + Kubernetes.command(Kubernetes.container(pod).required("command"), environment) + " || true");
+    }
+
+    private void awaitRollout(int replicas) {
+        kubernetes.await(replicas + " ready pods", () -> isRolledOut(replicas));
+    }
+
+    private boolean isRolledOut(int replicas) throws IOException {
+        JsonNode set = kubernetes.get("statefulset raftlog");
+        JsonNode status = set.required("status");
+        return status.path("observedGeneration").equals(set.at("/metadata/generation"))
+                && status.path("updatedReplicas").asInt() == replicas
+                && status.path("availableReplicas").asInt() == replicas;
+    }
+
+    private void assertRacks(String... racks) throws IOException {
+        assertThat(new ObjectMapper()
+                        .readTree(kubernetes.exec("raftlog-1", "raftlog node list -o json"))
+                        .findValuesAsText("rack"))
+                .containsExactlyInAnyOrder(racks);
+    }
+
+    /** Both protocols name the load balancers, and the certificates fit these names. */
+    private void assertOutsideClientsAreServed(int nodes) {
+        String login = " --user admin --tls-ca " + folder.resolve("ca.pem");
+        String listed = hosts.run(CLIENT, """
+                export RAFTLOG_PASSWORD=a-password-of-the-admin RAFTLOG_BOOTSTRAP=raftlog-%1$d.example.com:19401
+                /opt/raftlog/bin/raftlog node list -o json %2$s
+                /opt/raftlog/bin/raftlog consume load -e %2$s >/dev/null
+                /opt/raftlog/bin/raftlog user config admin --for java --password-env RAFTLOG_PASSWORD --listener external %2$s
+                """.formatted(nodes, login));
+        for (int id = 1; id <= nodes; id++) {
+            assertThat(listed).contains("raftlog-" + id + ".example.com:19401", "raftlog-" + id + ".example.com:19092");
+        }
+    }
+
+    /** Scrapes each pod by its address, as the PodMonitor tells Prometheus to. */
+    private void assertScrapesSucceed() throws IOException {
+        JsonNode spec = kubernetes.get("podmonitor raftlog").required("spec");
+        JsonNode endpoint = spec.requiredAt("/podMetricsEndpoints/0");
+        List<String> selector = new ArrayList<>();
+        spec.requiredAt("/selector/matchLabels")
+                .forEachEntry((label, value) -> selector.add(label + "=" + value.asText()));
+        JsonNode pods = kubernetes.get("pods -l " + String.join(",", selector)).required("items");
+        assertThat(pods).hasSize(3);
+        for (JsonNode pod : pods) {
+            String server = endpoint.requiredAt("/tlsConfig/serverName").asText() + ":"
+                    + Kubernetes.port(pod, endpoint.required("port").asText());
+            assertThat(pod.at("/metadata/labels")
+                            .path(spec.required("jobLabel").asText())
+                            .asText())
+                    .isEqualTo("raftlog");
+            assertThat(kubernetes.run(
+                            "curl -fsS -u prometheus:a-password-of-prometheus --cacert %s --resolve %s:%s %s://%s%s"
+                                    .formatted(
+                                            folder.resolve("ca.pem"),
+                                            server,
+                                            pod.at("/status/podIP").asText(),
+                                            endpoint.required("scheme").asText(),
+                                            server,
+                                            endpoint.required("path").asText())))
+                    .contains("raftlog_");
+        }
+    }
+
+    /** Does the work of cert-manager. */
+    private void issueCertificate() throws IOException {
+        JsonNode spec = kubernetes.get("certificate raftlog").required("spec");
+        CertifiedKey issued = companyCa.issueServer(
+                spec.required("dnsNames").valueStream().map(JsonNode::asText).toList(), Instant.now());
+        kubernetes.run("""
+                kubectl create secret generic %s --from-literal=tls.crt='%s' --from-literal=tls.key='%s' --from-literal=ca.crt='%s' \\
+                    --dry-run=client -o yaml | kubectl apply -f -
+                """.formatted(
+                spec.required("secretName").asText(), issued.chainPem(), issued.keyPem(), companyCa.certificatesPem()));
+    }
+
+    private static String eviction(String pod) {
+        return """
+                echo '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%1$s"}}' |
+                    kubectl create --raw /api/v1/namespaces/%2$s/pods/%1$s/eviction -f -
+                """.formatted(pod, Kubernetes.NAMESPACE);
+    }
+}

@@ -1,0 +1,200 @@
+{{- $name := .Release.Name }}
+{{- $domain := include "raftlog.domain" . }}
+{{- $external := .Values.external }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: {{- include "raftlog.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ $name }}
+  replicas: {{ .Values.replicas }}
+  # Node ids begin at 1.
+  ordinals: {start: 1}
+  # The first node cannot become ready alone.
+  podManagementPolicy: Parallel
+  minReadySeconds: {{ .Values.rollout.minReadySeconds }}
+  selector:
+    matchLabels: {{- include "raftlog.selector" . | nindent 6 }}
+  # Nothing in the template depends on the number of replicas, so growth restarts no pod.
+  template:
+    metadata:
+      labels: {{- include "raftlog.selector" . | nindent 8 }}
+      annotations: {{- toYaml .Values.podAnnotations | nindent 8 }}
+    spec:
+      # After the hook preStop, a node transfers its leaderships.
+      terminationGracePeriodSeconds: {{ add .Values.rollout.healthTimeoutSeconds 60 }}
+      automountServiceAccountToken: false
+      # A node reads variables that begin with RAFTLOG_ as settings.
+      enableServiceLinks: false
+      imagePullSecrets: {{- toYaml .Values.image.pullSecrets | nindent 8 }}
+      nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
+      tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ . | quote }}
+      {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      {{- if ne .Values.spread "none" }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "raftlog.selector" . | nindent 18 }}
+      {{- end }}
+      {{- if eq .Values.spread "zones" }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels: {{- include "raftlog.selector" . | nindent 14 }}
+      {{- end }}
+      containers:
+        - name: raftlog
+          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          command:
+            - sh
+            - -euc
+            - |
+              {{- if eq .Values.spread "zones" }}
+              [ -n "$RAFTLOG_NODE_RACK" ] || {
+                echo "raftlog: the pod has no label topology.kubernetes.io/zone. Before Kubernetes 1.35, set spread=hosts." >&2
+                exit 78
+              }
+              {{- end }}
+              {{- if eq $external.type "NodePort" }}
+              case $HOST_IP in *:*) HOST_IP=[$HOST_IP] ;; esac
+              export RAFTLOG_KAFKA_ADVERTISED="external://$HOST_IP:$(({{ int $external.kafkaBasePort }} + RAFTLOG_NODE_ID))"
+              export RAFTLOG_ADVERTISED="external://$HOST_IP:$(({{ int $external.clientBasePort }} + RAFTLOG_NODE_ID))"
+              {{- end }}
+              exec raftlog server start
+          env:
+            - name: RAFTLOG_CLUSTER_ID
+              value: {{ printf "%s-%s" $name .Release.Namespace | trunc 64 | quote }}
+            - name: RAFTLOG_NODE_ID
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
+            - name: RAFTLOG_CLUSTER_NODES
+              value: 1@{{ $name }}-1.{{ $domain }}:9501,2@{{ $name }}-2.{{ $domain }}:9501,3@{{ $name }}-3.{{ $domain }}:9501
+            - name: RAFTLOG_RAFT_ADVERTISED
+              value: {{ $name }}-$(RAFTLOG_NODE_ID).{{ $domain }}:9501
+            - name: RAFTLOG_SECURITY_FILE
+              value: /etc/raftlog/keys/cluster.pem
+            - name: RAFTLOG_SECURITY_ADMIN_PASSWORD_FILE
+              value: /etc/raftlog/keys/admin.password
+            - name: RAFTLOG_TLS_EXTRA_HOSTS
+              value: {{ include "raftlog.bootstrapHosts" . | quote }}
+            {{- if not (hasKey .Values.config "console.access") }}
+            - name: RAFTLOG_CONSOLE_ACCESS
+              value: change
+            {{- end }}
+            {{- if eq .Values.spread "zones" }}
+            # Kubernetes copies this label from the machine to the pod (KEP-4742).
+            - name: RAFTLOG_NODE_RACK
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            {{- end }}
+            {{- if .Values.certManager.issuerRef }}
+            - name: RAFTLOG_TLS_CERTIFICATE
+              value: /etc/raftlog/tls/tls.crt
+            - name: RAFTLOG_TLS_KEY
+              value: /etc/raftlog/tls/tls.key
+            {{- end }}
+            {{- if $external.type }}
+            - name: RAFTLOG_KAFKA_LISTEN
+              value: 0.0.0.0:9092,external://0.0.0.0:19092
+            - name: RAFTLOG_LISTEN
+              value: 0.0.0.0:9401,external://0.0.0.0:19401
+            {{- end }}
+            {{- if eq $external.type "LoadBalancer" }}
+            {{- $host := replace "{id}" "$(RAFTLOG_NODE_ID)" $external.host }}
+            - name: RAFTLOG_KAFKA_ADVERTISED
+              value: external://{{ $host }}:19092
+            - name: RAFTLOG_ADVERTISED
+              value: external://{{ $host }}:19401
+            {{- else if eq $external.type "NodePort" }}
+            - name: HOST_IP
+              valueFrom: {fieldRef: {fieldPath: status.hostIP}}
+            {{- end }}
+            {{- range $key, $value := .Values.config }}
+            - name: RAFTLOG_{{ replace "." "_" $key | upper }}
+              {{- /* Helm would print a large number with an exponent. */}}
+              value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
+            {{- end }}
+            {{- with .Values.env }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          ports:
+            - {name: kafka, containerPort: 9092}
+            - {name: console, containerPort: 9400}
+            - {name: client, containerPort: 9401}
+            - {name: http, containerPort: 9480}
+            - {name: raft, containerPort: 9501}
+            {{- if $external.type }}
+            - {name: external-kafka, containerPort: 19092}
+            - {name: external-client, containerPort: 19401}
+            {{- end }}
+          startupProbe:
+            httpGet: {path: /health/live, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: {path: /health/live, port: http}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # A node is ready when its replicas are in sync, so a rolling update waits for that.
+          readinessProbe:
+            httpGet: {path: /health/ready, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          lifecycle:
+            # A rolling update ignores the disruption budget, and deletes a pod while one with a lower ordinal is down.
+            # So a ready node keeps serving until the cluster can spare it.
+            preStop:
+              exec:
+                command:
+                  - timeout
+                  - {{ int .Values.rollout.healthTimeoutSeconds | quote }}
+                  - sh
+                  - -c
+                  - |
+                    passes() { wget -q -O /dev/null "http://127.0.0.1:9480/health/$1"; }
+                    while passes ready && ! passes cluster; do sleep 1; done
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/raftlog}
+            - {name: keys, mountPath: /etc/raftlog/keys, readOnly: true}
+            {{- if .Values.certManager.issuerRef }}
+            - {name: tls, mountPath: /etc/raftlog/tls, readOnly: true}
+            {{- end }}
+            # The codecs of commands unpack their native libraries here.
+            - {name: tmp, mountPath: /tmp}
+      volumes:
+        - name: keys
+          secret: {secretName: {{ .Values.keysSecret | quote }}, defaultMode: 0440}
+        {{- if .Values.certManager.issuerRef }}
+        - name: tls
+          secret: {secretName: {{ $name }}-tls, defaultMode: 0440}
+        {{- end }}
+        - name: tmp
+          emptyDir: {}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ . | quote }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.storage.size | quote }}}

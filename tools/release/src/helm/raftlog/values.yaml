@@ -1,0 +1,70 @@
+# See docs/how-to/kubernetes.md.
+
+# The number of nodes. The first three found the cluster, and further ones join it.
+replicas: 3
+# Confirms that the nodes beyond a lowered number of replicas are drained and removed.
+nodesRemoved: false
+
+image:
+  repository: raftlog
+  # Empty: the chart's version.
+  tag: ""
+  pullSecrets: []
+
+# An existing secret with cluster.pem and admin.password.
+keysSecret: raftlog-keys
+
+# zones: each pod has its own machine, pods are spread over the zones, and zones are racks. It needs Kubernetes 1.35.
+# hosts: each pod has its own machine, and there are no racks.
+# none: pods may share a machine, for development.
+spread: zones
+
+# The heap is a quarter of the memory limit. The rest is for the page cache. A CPU limit would delay heartbeats.
+resources:
+  requests: {cpu: "1", memory: 4Gi}
+  limits: {memory: 4Gi}
+
+storage:
+  size: 100Gi
+  # Empty: the default class.
+  className: ""
+
+# Settings of the nodes, such as default.partitions: 12. See docs/reference/configuration.md.
+config: {}
+# Further variables, in the format of a container's env.
+env: []
+
+rollout:
+  # The time for which a restarted pod must be ready before the next one stops. Clients need it to find the new address.
+  minReadySeconds: 30
+  # The longest time for which a deleted pod keeps serving while the cluster is not healthy.
+  healthTimeoutSeconds: 300
+
+# Listeners for clients outside of Kubernetes. Each pod gets a service, because clients connect to every node.
+external:
+  # LoadBalancer or NodePort. Empty: no such listeners.
+  type: ""
+  # LoadBalancer: the DNS name of a pod's load balancer, such as raftlog-{id}.example.com. Its ports are 19092 and 19401.
+  host: ""
+  # Annotations of the services. {id} is replaced in them too.
+  annotations: {}
+  # NodePort: node N is at its machine's address, at these ports plus N.
+  kafkaBasePort: 30100
+  clientBasePort: 30400
+
+# With an issuer, clients are shown a certificate from cert-manager. Nodes keep using cluster.pem among themselves.
+certManager:
+  # Such as {kind: ClusterIssuer, name: company-ca}. It must be able to certify names in .svc.
+  issuerRef: {}
+
+# A PodMonitor for the Prometheus Operator.
+podMonitor:
+  # An existing secret with username, password and ca.crt. Empty: no PodMonitor.
+  secret: ""
+  # The labels by which Prometheus selects it.
+  labels: {}
+
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
