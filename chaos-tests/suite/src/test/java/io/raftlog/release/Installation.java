@@ -1,0 +1,101 @@
+package io.raftlog.release;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.common.OwnerOnly;
+import io.raftlog.tier.TestPorts;
+import io.raftlog.tls.ClusterAuthority;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Runs nodes and commands as an operator does, through the launcher and in one working directory.
+ *
+ * <p>Confined to one thread.
+ */
+final class Installation implements AutoCloseable {
+    private static final long TIMEOUT_MINUTES = 5;
+
+    private final String launcher;
+    private final Path folder;
+    private final List<Process> started = new ArrayList<>();
+
+    /** @param launcher the shell command that runs raftlog */
+    Installation(String launcher, Path folder) {
+        this.launcher = launcher;
+        this.folder = folder;
+    }
+
+    /** The addresses of a node, on free ports. */
+    static Map<String, String> listeners() {
+        Map<String, String> settings = new HashMap<>();
+        List.of("listen", "raft.listen", "kafka.listen", "http.listen")
+                .forEach(key -> settings.put(key, "127.0.0.1:" + TestPorts.next()));
+        return settings;
+    }
+
+    /** Writes {@code cluster.pem} and the {@code ca.pem} for clients, and returns the first. */
+    Path createKeys() throws IOException {
+        ClusterAuthority authority = ClusterAuthority.create(Instant.now());
+        Files.writeString(folder.resolve("ca.pem"), authority.certificatesPem());
+        Path keys = folder.resolve("cluster.pem");
+        OwnerOnly.write(keys, authority.toPem());
+        return keys;
+    }
+
+    /** Starts a node, and does not wait for it. Its data and logs are in the directory {@code name}. */
+    Process startNode(String name, Map<String, String> settings) throws IOException {
+        Path config = Files.createDirectories(folder.resolve(name)).resolve("node.properties");
+        List<String> lines = new ArrayList<>(List.of("data.dir=" + config.resolveSibling("data")));
+        settings.forEach((key, value) -> lines.add(key + "=" + value));
+        Files.write(config, lines);
+        return start(name, "server start --config " + config);
+    }
+
+    /** Starts a command with the heap of a machine with 2 GiB. Its output goes to {@code name.txt}. */
+    Process start(String name, String arguments) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder("sh", "-c", "exec " + launcher + " " + arguments)
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(output(name).toFile()));
+        builder.environment().keySet().removeIf(variable -> variable.startsWith("RAFTLOG_"));
+        builder.environment().put("RAFTLOG_JAVA_OPTS", "-Xms512m -Xmx512m");
+        Process process = builder.start();
+        started.add(process);
+        return process;
+    }
+
+    Path output(String name) {
+        return folder.resolve(name + ".txt");
+    }
+
+    /** Returns the output of a command. Throws if it fails. */
+    String run(String arguments) throws IOException, InterruptedException {
+        Files.deleteIfExists(output("command"));
+        Process process = start("command", arguments);
+        boolean succeeded = process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES) && process.exitValue() == 0;
+        String printed = Files.readString(output("command"));
+        assertThat(succeeded).as("raftlog %s%n%s", arguments, printed).isTrue();
+        return printed;
+    }
+
+    /** Stops a process with SIGTERM. */
+    static void stop(Process process) throws InterruptedException {
+        process.destroy();
+        assertThat(process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES))
+                .as("%s has stopped", process)
+                .isTrue();
+    }
+
+    @Override
+    public void close() {
+        started.forEach(process -> process.destroyForcibly().onExit().join());
+    }
+}
