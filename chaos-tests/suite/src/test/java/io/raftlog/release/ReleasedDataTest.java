@@ -8,6 +8,8 @@ import io.raftlog.fault.system.SystemTool;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.Version;
 import java.io.IOException;
+import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -170,7 +172,12 @@ class ReleasedDataTest {
 
     private Process startNode() throws Exception {
         Process node = raftlog.startNode("node", settings);
-        raftlog.run("cluster health --wait 120s" + bootstrap());
+        // The command cluster health would report the founder's address, which is unreachable.
+        URL ready = URI.create("http://" + settings.get("http.listen") + "/health/ready")
+                .toURL();
+        await().atMost(Duration.ofMinutes(2))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> ready.openStream().close());
         return node;
     }
 
