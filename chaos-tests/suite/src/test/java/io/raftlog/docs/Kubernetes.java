@@ -174,8 +174,9 @@ final class Kubernetes {
 
     /** The names of the pods whose command runs. */
     Set<String> running() {
-        return pods.keySet().stream()
-                .filter(name -> pods.get(name).container.isAlive())
+        return pods.entrySet().stream()
+                .filter(pod -> pod.getValue().container.isAlive())
+                .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
     }
 
