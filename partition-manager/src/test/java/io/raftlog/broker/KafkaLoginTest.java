@@ -95,6 +95,7 @@ class KafkaLoginTest {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final short FAILED = Errors.SASL_AUTHENTICATION_FAILED.code();
     private static final Logger NODE_LOG = (Logger) LoggerFactory.getLogger("io.raftlog.broker");
+    private static final Logger LOGIN_LOG = (Logger) LoggerFactory.getLogger(Logins.class);
     private static final ListAppender<ILoggingEvent> LOG = new ListAppender<>();
     private static final AtomicBoolean PROBE_LOADED = new AtomicBoolean();
 
@@ -118,12 +119,13 @@ class KafkaLoginTest {
         LOG.list = new CopyOnWriteArrayList<>();
         LOG.start();
         NODE_LOG.addAppender(LOG);
+        LOGIN_LOG.setLevel(Level.INFO);
     }
 
     @AfterAll
     static void stopNode() {
         NODE_LOG.detachAppender(LOG);
-        ((Logger) LoggerFactory.getLogger(Logins.class)).setLevel(null);
+        LOGIN_LOG.setLevel(null);
         cluster.close();
         issuer.close();
     }
@@ -549,7 +551,6 @@ class KafkaLoginTest {
     @Test
     void aClientThatLeavesDuringTheTlsHandshakeIsNoWarning() throws Exception {
         InetAddress client = InetAddress.getLoopbackAddress();
-        ((Logger) LoggerFactory.getLogger(Logins.class)).setLevel(Level.INFO);
         int before = LOG.list.size();
         for (int i = 0; i < 20; i++) {
             SSLEngine tls = SSLContext.getDefault().createSSLEngine();

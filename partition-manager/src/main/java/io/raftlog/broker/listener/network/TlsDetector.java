@@ -141,7 +141,6 @@ final class TlsDetector extends ChannelDuplexHandler {
     /** Sanitizes the cause, because it may quote a certificate or bytes that the client has sent. */
     private static String describe(Throwable failure) {
         Throwable cause = Throwables.rootCause(failure);
-
         String message = Names.printable(Throwables.message(cause));
         // The JDK's message about an expired certificate is only a date.
         return cause instanceof CertificateExpiredException ? "its certificate has expired (" + message + ")" : message;
