@@ -117,16 +117,6 @@ enum Explanation {
             "",
             Cause.NONE),
     /**
-     * The group coordinator was closed with events in its queue, because this node is no longer the coordinator. The
-     * callers get an error.
-     */
-    COORDINATOR_CLOSED_WITH_PENDING_EVENTS(
-            "org.apache.kafka.coordinator.common.runtime.CoordinatorRuntime",
-            "consumer groups: Execution of .+ failed due to EventProcessor is closed\\.\\.",
-            "java\\.util\\.concurrent\\.RejectedExecutionException: EventProcessor is closed\\.",
-            "",
-            Cause.NONE),
-    /**
      * A timer of the group coordinator triggered a write, for example to end a rebalance. The write was not committed
      * in time. The members recover by rejoining.
      */

@@ -111,12 +111,6 @@ class NodeLogCheckerTest {
             STATEMACHINELOGENTRY, StateMachineLogEntryProto:99@client-496C822078CA
             java.lang.InterruptedException
             	at java.base/java.util.concurrent.CompletableFuture.reportGet(CompletableFuture.java:386)
-            """),
-            entry(Explanation.COORDINATOR_CLOSED_WITH_PENDING_EVENTS, """
-            2026-11-21T13:42:35.393Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groups: Execution of \
-            HighWatermarkUpdate failed due to EventProcessor is closed..
-            java.util.concurrent.RejectedExecutionException: EventProcessor is closed.
-            	at org.apache.kafka.coordinator.common.runtime.MultiThreadedEventProcessor$EventProcessorThread.drainEvents(MultiThreadedEventProcessor.java:165)
             """));
 
     private static final String TWO_APPENDS_AT_ONCE = """
@@ -134,29 +128,6 @@ class NodeLogCheckerTest {
 
         assertThat(checker(FaultKind.values()).explanation(record)).contains(explanation);
         assertThat(checker(FaultKind.values()).isUnexplained(record)).isFalse();
-    }
-
-    @Test
-    void aCoordinatorMayCloseWithAnUnflushedBatch() {
-        LogRecord record = only("""
-            2026-11-22T12:16:46.978Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groups: Execution of \
-            FlushBatch failed due to EventProcessor is closed..
-            java.util.concurrent.RejectedExecutionException: EventProcessor is closed.
-            	at org.apache.kafka.coordinator.common.runtime.MultiThreadedEventProcessor$EventProcessorThread.drainEvents(MultiThreadedEventProcessor.java:165)
-            """);
-
-        assertThat(checker().explanation(record)).contains(Explanation.COORDINATOR_CLOSED_WITH_PENDING_EVENTS);
-    }
-
-    @Test
-    void aCoordinatorMayCloseWithAPendingMetadataUpdate() {
-        LogRecord record = only("""
-            2026-12-18T23:49:57.685Z ERROR [raftlog-groups-0] o.a.k.c.c.r.CoordinatorRuntime: consumer groups: Execution of \
-            UpdateImage(tp=consumer-groups-0, version=3) failed due to EventProcessor is closed..
-            java.util.concurrent.RejectedExecutionException: EventProcessor is closed.
-            """);
-
-        assertThat(checker().explanation(record)).contains(Explanation.COORDINATOR_CLOSED_WITH_PENDING_EVENTS);
     }
 
     @Test

@@ -178,9 +178,11 @@ final class CoordinatorLifecycle implements MetadataLeadership {
 
     private void restart(long id, GroupLog log, long epoch, Throwable failure) {
         if (leading == id && epoch == openEpoch) {
-            LOG.warn("restarting the group coordinator: {}", failure.toString());
-            // This method is called once for each failed append of the epoch. Clear the epoch, so that only the first
-            // call restarts the coordinator.
+            // An append mostly fails because this node has lost leadership, which is reported a moment later.
+            LOG.info(
+                    "restarting the group coordinator: {}",
+                    Futures.cause(failure).toString());
+            // Each failed append of the epoch calls this method. Only the first call restarts the coordinator.
             openEpoch = NOT_OPEN;
             open(id, log);
         }
