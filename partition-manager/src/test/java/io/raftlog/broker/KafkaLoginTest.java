@@ -303,6 +303,12 @@ class KafkaLoginTest {
 
             assertThat(idle.isClosed()).isTrue();
             assertThat(describeTopic(renewing)).isEqualTo(Errors.NONE);
+            eventually()
+                    .untilAsserted(() -> assertThat(LOG.list)
+                            .filteredOn(event ->
+                                    event.getFormattedMessage().contains("its token or certificate has expired"))
+                            .extracting(ILoggingEvent::getLevel)
+                            .containsOnly(Level.INFO));
             assertThat(bearer(renewing, issuer.signed("admin", HOUR)).errorCode())
                     .isEqualTo(FAILED);
             assertThat(renewing.isClosed()).isTrue();

@@ -64,6 +64,7 @@ public final class Logins implements AutoCloseable {
     private static final String TOKEN = "token";
     private static final String CERTIFICATE = "certificate";
     private static final String NONE = "none";
+    private static final String EXPIRED = "its token or certificate has expired";
 
     /** How far this node's copy of the users can be trusted. */
     public enum Freshness {
@@ -445,7 +446,7 @@ public final class Logins implements AutoCloseable {
     private Optional<String> whyInvalid(Caller caller, Optional<Long> sessionEpoch, Identity identity) {
         Optional<Instant> expiry = identity.expiry();
         if (expiry.isPresent() && !clock.instant().isBefore(expiry.get())) {
-            return Optional.of("its token or certificate has expired");
+            return Optional.of(EXPIRED);
         }
         if (sessionEpoch.isPresent() && !sessionEpochOf(caller).equals(sessionEpoch)) {
             return Optional.of("its user was deleted or disconnected");
@@ -470,12 +471,20 @@ public final class Logins implements AutoCloseable {
     public Duration maintain() {
         copyExpired = freshness.get() == Freshness.EXPIRED;
         for (Session session : sessions) {
-            Caller caller = session.caller();
-            session.endIfInvalid().ifPresent(reason -> warn(caller, caller.user(), Rejection.SESSION_ENDED, reason));
+            session.endIfInvalid().ifPresent(reason -> logEnd(session.caller(), reason));
         }
         passwords.retain(access.get());
         tokens.ifPresent(issuer -> issuer.keys().refresh());
         return CHECK_INTERVAL;
+    }
+
+    /** Expiry is ordinary for short-lived credentials. A client that cannot renew them causes a warning at its next login. */
+    private void logEnd(Caller caller, String reason) {
+        (reason.equals(EXPIRED) ? infoLog : log)
+                .log(
+                        Rejection.SESSION_ENDED,
+                        List.of(caller.address(), caller.user()),
+                        () -> Rejection.SESSION_ENDED.logLine(caller, caller.user(), reason));
     }
 
     public List<StatusNotice> notices() {
