@@ -154,7 +154,7 @@ final class RaftTarget implements FuzzTarget {
 
     @Override
     public void recover() throws Exception {
-        if (hasStopped() || inputs >= INPUTS_PER_NODE || !staysRegistered()) {
+        if (!isUsable()) {
             node.restart();
             // Tolerate a timeout: the node never becomes ready if an input has taken over its metadata group.
             node.node()
@@ -168,11 +168,14 @@ final class RaftTarget implements FuzzTarget {
         }
     }
 
-    /** Asks the node for its status. A failure is allowed only if a command has removed the node, or a recovery restarts it. */
-    private boolean hasStopped() {
+    /**
+     * Whether the node can take more inputs. A request may fail only if a command has removed the node, or a recovery restarts
+     * it. Either stops the node some time after the input.
+     */
+    private boolean isUsable() throws IOException {
         try {
             node.cluster().getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
-            return false;
+            return inputs < INPUTS_PER_NODE && staysRegistered();
         } catch (StatusRuntimeException e) {
             if (!node.node().needsRestart()) {
                 assertThat(node.node().stopped())
@@ -181,7 +184,7 @@ final class RaftTarget implements FuzzTarget {
                         .withThrowableThat()
                         .withCauseInstanceOf(NodeStartException.class);
             }
-            return true;
+            return false;
         }
     }
 
