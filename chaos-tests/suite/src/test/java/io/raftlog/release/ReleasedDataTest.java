@@ -13,8 +13,11 @@ import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * This build must open the data of every released version. Each has a directory in {@link #RELEASES}, which {@code
  * tools/release/freeze} has written, and which never changes after the release.
  *
- * <p>The data is of a single node, because a node of a larger cluster would copy what it cannot read from the others.
+ * <p>All replicas are on one node, because a node would copy what it cannot read from the others.
  */
 @Slow("node processes")
 class ReleasedDataTest {
@@ -113,6 +116,13 @@ class ReleasedDataTest {
     private void assertOpens(String version, String how) throws Exception {
         unpack(version, how, Files.createDirectory(folder.resolve("node")));
         startNode();
+        try (var state = new ReleasedState(settings, folder.resolve("ca.pem"))) {
+            assertThat(state.describeOperations())
+                    .containsAll(Files.readAllLines(RELEASES.resolve(version).resolve("operations.txt")));
+        }
+        // The command fails, because no mirror runs. It still prints the last report.
+        raftlog.start("status", "mirror status" + bootstrap()).waitFor(2, TimeUnit.MINUTES);
+        assertThat(raftlog.output("status")).content().containsPattern("copied .* 0 .* source/");
         assertContinues(expected(version), List.of("job-3"));
     }
 
@@ -125,7 +135,7 @@ class ReleasedDataTest {
         raftlog.run("restore backup --apply" + bootstrap());
         assertContinues(
                 expected(version).stream()
-                        .filter(line -> !line.matches("(dead|unfinished|defaults) .*"))
+                        .filter(line -> !line.matches("(dead|unfinished|defaults|config copied mirror.source)\\b.*"))
                         .toList(),
                 List.of("job-3", "job-4", "job-5"));
     }
@@ -156,11 +166,19 @@ class ReleasedDataTest {
     }
 
     private void write(Path release) throws Exception {
+        settings.put("group.max.offsets", "" + ReleasedState.MAX_OFFSETS);
         Process node = startNode();
         try (var state = new ReleasedState(settings, folder.resolve("ca.pem"))) {
-            state.create();
+            state.create(folder.resolve("streams"));
+            mirrorATopic();
             Files.write(release.resolve("state.txt"), state.describe());
             raftlog.run("backup --to backup" + bootstrap());
+            Map<String, String> second = new HashMap<>(settings);
+            second.putAll(Installation.listeners());
+            second.putAll(Map.of("node.id", "2", "cluster.nodes", "1@" + settings.get("raft.listen")));
+            raftlog.startNode("second", second);
+            state.queueMove();
+            Files.write(release.resolve("operations.txt"), state.describeOperations());
             state.openTransaction();
             node.destroyForcibly().waitFor();
         }
@@ -168,6 +186,28 @@ class ReleasedDataTest {
         pack(folder.resolve("node"), "data", release.resolve("killed.tar.gz"));
         Installation.stop(startNode());
         pack(folder.resolve("node"), "data", release.resolve("stopped.tar.gz"));
+    }
+
+    private void mirrorATopic() throws Exception {
+        Map<String, String> source = Installation.listeners();
+        source.putAll(Map.of(
+                "cluster.id",
+                "source",
+                "node.id",
+                "1",
+                "cluster.nodes",
+                "1@" + source.get("raft.listen"),
+                "default.replication.factor",
+                "1"));
+        raftlog.startNode("source", source);
+        raftlog.run("cluster health --wait 120s -b " + source.get("listen"));
+        String address = Objects.requireNonNull(source.get("kafka.listen"));
+        ReleasedState.writeMirrorSource(address);
+        Process mirror = raftlog.start("mirror", "mirror --apply --from " + address + bootstrap());
+        await().atMost(Duration.ofMinutes(2))
+                .untilAsserted(
+                        () -> assertThat(raftlog.output("mirror")).content().contains("in sync"));
+        Installation.stop(mirror);
     }
 
     private Process startNode() throws Exception {

@@ -9,6 +9,10 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.Tls;
 import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.OffsetReset;
+import io.raftlog.client.admin.Placement;
+import io.raftlog.client.admin.PlacementDescription;
+import io.raftlog.client.admin.ReplicaTarget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +24,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -53,6 +58,9 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.kafka.streams.KafkaStreams;
+import org.apache.kafka.streams.StreamsBuilder;
+import org.apache.kafka.streams.StreamsConfig;
 
 /**
  * Gives a node every kind of state, and describes what clients see of it. The descriptions of released versions are checked in, so
@@ -63,9 +71,14 @@ import org.apache.kafka.common.serialization.StringSerializer;
 final class ReleasedState implements AutoCloseable {
     static final String ADMIN_PASSWORD = "a-password-of-the-admin";
 
+    /** The value of {@code group.max.offsets} that {@link #create} needs. */
+    static final int MAX_OFFSETS = 24;
+
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
     private static final TopicPartition JOBS = new TopicPartition("jobs", 0);
+
+    private static final List<String> IDLE_GROUPS = List.of("idle-1", "idle-2", "idle-3", "idle-4", "idle-5");
 
     private final Map<String, Object> login;
     private final Admin admin;
@@ -95,13 +108,15 @@ final class ReleasedState implements AutoCloseable {
     }
 
     /** Nothing that a description shows depends on the time, because later builds run years later. */
-    void create() throws Exception {
+    void create(Path streamsDirectory) throws Exception {
         sdk.admin()
                 .alterTopicDefaults(Map.of("retention.ms", "-1"), Set.of(), ChangeMode.APPLY)
                 .join();
         createRecords();
         createCompactedTopic();
+        createPackedGroups();
         createGroups();
+        createStreamsGroup(streamsDirectory);
         createQueue();
         createAccess();
         createTransactions();
@@ -163,6 +178,23 @@ final class ReleasedState implements AutoCloseable {
         sdk.admin().compactNow("prices").join();
     }
 
+    /** These groups have more offsets than the limit allows, unless some are packed. */
+    private void createPackedGroups() {
+        Map<TopicPartition, OffsetAndMetadata> offsets = Map.of(
+                new TopicPartition("orders", 0), new OffsetAndMetadata(3, "packed"),
+                new TopicPartition("orders", 1), new OffsetAndMetadata(1),
+                new TopicPartition("orders", 2), new OffsetAndMetadata(0),
+                new TopicPartition("prices", 0), new OffsetAndMetadata(2),
+                new TopicPartition("stamped", 0), new OffsetAndMetadata(4));
+        for (String group : IDLE_GROUPS) {
+            await().atMost(TIMEOUT)
+                    .ignoreExceptions()
+                    .untilAsserted(() -> admin.alterConsumerGroupOffsets(group, offsets)
+                            .all()
+                            .get());
+        }
+    }
+
     private void createGroups() throws Exception {
         for (String protocol : List.of("classic", "consumer")) {
             var consumer = consumer(Map.of("group.id", protocol, "group.protocol", protocol));
@@ -181,6 +213,65 @@ final class ReleasedState implements AutoCloseable {
                     .atMost(TIMEOUT)
                     .until(() -> !consumer.poll(POLL_TIMEOUT).isEmpty());
             consumer.commitSync();
+        }
+        sdk.admin()
+                .resetOffsets("sdk", OffsetReset.Scope.EVERYTHING, new OffsetReset.Target.Offset(2), ChangeMode.APPLY)
+                .join();
+    }
+
+    private void createStreamsGroup(Path directory) {
+        var topology = new StreamsBuilder();
+        topology.stream("stamped").foreach((key, value) -> {});
+        var streams = new KafkaStreams(
+                topology.build(),
+                new StreamsConfig(with(Map.of(
+                        "application.id",
+                        "streams",
+                        "group.protocol",
+                        "streams",
+                        "commit.interval.ms",
+                        100,
+                        "default.key.serde",
+                        org.apache.kafka.common.serialization.Serdes.StringSerde.class,
+                        "default.value.serde",
+                        org.apache.kafka.common.serialization.Serdes.StringSerde.class,
+                        "state.dir",
+                        directory.toString()))));
+        stillOpen.add(() -> streams.close(Duration.ZERO));
+        streams.start();
+        await().atMost(TIMEOUT)
+                .ignoreExceptions()
+                .until(() ->
+                        admin
+                                .listConsumerGroupOffsets("streams")
+                                .partitionsToOffsetAndMetadata()
+                                .get()
+                                .values()
+                                .stream()
+                                .anyMatch(committed -> committed.offset() == 5));
+    }
+
+    /** Moves a partition to node 2, once that has joined. The move stays queued, so node 1 keeps all data. */
+    void queueMove() {
+        Placement placement = sdk.admin().placement();
+        placement.setMovesPaused(true).join();
+        await().atMost(TIMEOUT).until(() -> placement.describe().join().nodes().size() == 2);
+        placement
+                .move(
+                        List.of(new ReplicaTarget(new io.raftlog.model.TopicPartition("orders", 1), List.of(2))),
+                        ChangeMode.APPLY)
+                .join();
+    }
+
+    /** Writes the topic that a mirror copies from another cluster. */
+    static void writeMirrorSource(String kafkaAddress) throws Exception {
+        Map<String, Object> settings = Map.of("bootstrap.servers", kafkaAddress);
+        try (Admin source = Admin.create(settings);
+                var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+            source.createTopics(List.of(new NewTopic("copied", 1, (short) 1)))
+                    .all()
+                    .get();
+            producer.send(new ProducerRecord<>("copied", "from the source")).get();
         }
     }
 
@@ -274,7 +365,9 @@ final class ReleasedState implements AutoCloseable {
             describeConfigs(new ConfigResource(ConfigResource.Type.TOPIC, topic), lines);
             describeRecords(topic, lines);
         }
-        for (String group : List.of("classic", "consumer", "sdk", "payer")) {
+        for (String group : Stream.concat(
+                        IDLE_GROUPS.stream(), Stream.of("classic", "consumer", "sdk", "payer", "streams"))
+                .toList()) {
             admin.listConsumerGroupOffsets(group)
                     .partitionsToOffsetAndMetadata()
                     .get()
@@ -315,6 +408,31 @@ final class ReleasedState implements AutoCloseable {
                 .get()
                 .forEach((entity, limits) -> lines.add("quota " + entity.entries() + " " + limits));
         return lines.stream().map(String::strip).sorted().toList();
+    }
+
+    /** Describes the state that only a data directory keeps, and no backup. */
+    List<String> describeOperations() throws Exception {
+        List<String> lines = new ArrayList<>();
+        PlacementDescription placement = sdk.admin().placement().describe().join();
+        lines.add("moves paused " + placement.movesPaused());
+        placement.nodes().forEach(node -> lines.add("node " + node.nodeId()));
+        placement
+                .moves()
+                .forEach(move -> lines.add("move %s-%d %s %s"
+                        .formatted(move.partition().topic(), move.partition().partition(), move.from(), move.to())));
+        sdk.admin()
+                .groupHistory("consumer", 10)
+                .join()
+                .forEach(rebalance -> lines.add("rebalance consumer " + rebalance.epoch() + " " + rebalance.cause()));
+        sdk.admin()
+                .undoReset("sdk", ChangeMode.DRY_RUN)
+                .join()
+                .moves()
+                .forEach(move -> lines.add("undo sdk " + move.to().orElseThrow()));
+        admin.describeStreamsGroups(List.of("streams")).all().get().values().stream()
+                .flatMap(group -> group.subtopologies().stream())
+                .forEach(subtopology -> lines.add("topology streams " + subtopology.sourceTopics()));
+        return lines;
     }
 
     private void describeConfigs(ConfigResource resource, List<String> lines) throws Exception {
