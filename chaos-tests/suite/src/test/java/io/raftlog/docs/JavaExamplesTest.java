@@ -12,6 +12,7 @@ import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.error.OutcomeUnknownException;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the Java examples in the documentation match their sources, and runs them. */
+@Slow("node processes")
 @Timeout(120)
 class JavaExamplesTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);

@@ -11,6 +11,7 @@ import io.raftlog.metadata.access.UserShare;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -32,6 +33,7 @@ class OneTimeGroupsTest {
     private SimulatedGroups groups = withHeap(SHIPPED_HEAP / 32);
 
     @Test
+    @Slow("1,000 groups with 64 offsets each")
     void aBurstIsAcceptedAndEveryGroupKeepsItsOffsets() {
         groups = withHeap(SHIPPED_HEAP);
         for (int i = 0; i < 1_000; i++) {
@@ -47,6 +49,7 @@ class OneTimeGroupsTest {
     }
 
     @Test
+    @Slow("five weeks of groups")
     void aSmallNodeTakesItsPartOfThemForFiveWeeks() {
         run(35, 1);
     }
