@@ -111,7 +111,7 @@ public final class SlotPool {
         private final Map<Slot, Candidate> victims = new LinkedHashMap<>();
 
         private long rankedAtNanos;
-        /** The largest size to which the owner of one of these slots has grown since the last ranking. */
+        /** The largest size, since the last ranking, of an owner that has grown or whose victim was skipped. */
         private int peakOwnerSlots;
 
         boolean remove(Slot slot) {
@@ -127,6 +127,8 @@ public final class SlotPool {
                     if (next.isCurrent(peakOwnerSlots)) {
                         return next.slot();
                     }
+                    // The owner of a skipped slot may still be larger than those of the remaining victims.
+                    peakOwnerSlots = Math.max(peakOwnerSlots, next.slot().ofOwner.slots);
                     ranked.remove();
                 }
             }

@@ -193,6 +193,11 @@ class SlotPoolProperties {
     }
 
     @Example
+    void anOwnerThatHasShrunkIsEvictedBeforeSmallerOnes() throws UnknownHostException {
+        aLargePoolEvictsOnlyFromALargestOwner(21);
+    }
+
+    @Example
     void anOldRankingDoesNotEvictABusySlotAfterAnotherHasBecomeIdle() {
         int size = 8 * SlotPool.SLOTS_PER_VICTIM;
         var now = new AtomicLong();
