@@ -216,16 +216,21 @@ final class PartitionLogCommandCodec {
     }
 
     private static void readParts(ByteBuffer in, List<BatchMeta> batches) {
+        int previous = -1;
         while (in.remaining() >= PART_BYTES && in.getInt(in.position()) >= 0) {
             int index = in.getInt();
-            if (index >= batches.size()) {
+            if (index <= previous || index >= batches.size()) {
                 throw new IllegalArgumentException(
                         "partition command with a transaction of batch " + index + ", of " + batches.size());
             }
+            previous = index;
             long number = in.getLong();
             byte kind = in.get();
             long firstOffset = in.getLong();
             long lastStableOffset = in.getLong();
+            if (kind == RECORDS && (firstOffset != 0 || lastStableOffset != 0)) {
+                throw new IllegalArgumentException("batch of records with the offsets of a transaction marker");
+            }
             TransactionMarker marker = switch (kind) {
                 case RECORDS -> null;
                 case COMMIT, ABORT -> new TransactionMarker(kind == COMMIT, firstOffset, lastStableOffset);

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Random;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
@@ -37,6 +38,17 @@ class HostileCheckpointProperties {
         } catch (IllegalArgumentException | NewerCommandException refused) {
             assertThat(refused).hasMessageMatching("(?s).+");
         }
+    }
+
+    @Example
+    void recordsWithTheOffsetsOfAMarkerAreRejected() {
+        var batch = new BatchMeta(100, 10, 42, 1_000, 4_711, (short) 0, 0).in(new TransactionPart(1, null));
+        byte[] bytes = PartitionLogCommandCodec.encode(
+                        new PartitionLogCommand.AppendBatches(3, 100, List.of(batch)), Format.NEWEST_LEVEL)
+                .array();
+        bytes[bytes.length - 1] = 1;
+
+        aDamagedCommandIsDecodedOrRejected(bytes);
     }
 
     @Provide
