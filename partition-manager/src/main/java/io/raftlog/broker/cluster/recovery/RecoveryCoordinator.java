@@ -17,14 +17,17 @@ import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +44,8 @@ public final class RecoveryCoordinator {
 
     /** Exceeds {@link LostMajorityCheck#TIMEOUT}, because a surveyed node may wait that long for its own calls. */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(6);
+
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(200);
 
     /**
      * The limit on attempts to propose the recovery. A proposal is refused if the metadata has changed since the nodes
@@ -149,15 +154,25 @@ public final class RecoveryCoordinator {
                         unreachable);
     }
 
-    /** Surveys nodes that have responded before. Throws if one of them does not respond now. */
+    /**
+     * Surveys nodes that have responded before. Throws if one of them does not respond within {@link #CALL_TIMEOUT}. Calls are
+     * repeated, because a survivor refuses them until it has noticed that this node has begun a new generation.
+     */
     private Map<Integer, NodeSurvey> resurvey(List<RaftMember> nodes, List<RaftMember> unreachable) {
-        Map<Integer, NodeSurvey> surveys = survey(nodes, unreachable);
-        for (RaftMember node : nodes) {
-            if (!surveys.containsKey(node.nodeId())) {
-                throw unavailable(ErrorCode.NOT_READY, node.nodeId(), "it has stopped responding");
+        Instant deadline = clock.instant().plus(CALL_TIMEOUT);
+        while (true) {
+            Map<Integer, NodeSurvey> surveys = survey(nodes, unreachable);
+            Optional<RaftMember> silent = nodes.stream()
+                    .filter(node -> !surveys.containsKey(node.nodeId()))
+                    .findFirst();
+            if (silent.isEmpty()) {
+                return surveys;
             }
+            if (clock.instant().isAfter(deadline)) {
+                throw unavailable(ErrorCode.NOT_READY, silent.get().nodeId(), "it has stopped responding");
+            }
+            LockSupport.parkNanos(RETRY_BACKOFF.toNanos());
         }
-        return surveys;
     }
 
     /** Queries the state of the given nodes and of the local node. */
