@@ -15,6 +15,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.raftlog.broker.listener.network.TlsProbe;
 import io.raftlog.broker.login.Logins;
 import io.raftlog.model.ScramCredential;
 import io.raftlog.protocol.SecurityProtos;
@@ -576,6 +577,19 @@ class KafkaLoginTest {
         assertThat(List.copyOf(LOG.list).stream().skip(before))
                 .noneMatch(event -> event.getLevel() == Level.WARN
                         && event.getFormattedMessage().contains("handshake"));
+    }
+
+    @Test
+    void aProbeThatExpectsAnotherCertificateIsNoFailedLogin() throws Exception {
+        int before = LOG.list.size();
+        var socket = new Socket("127.0.0.1", port.address().port(), InetAddress.getByName("127.0.0.77"), 0);
+
+        assertThat(TlsProbe.mismatch(socket, "127.0.0.1", new byte[1], HOUR)).isPresent();
+
+        describeWith(port.config("PLAIN", "shop", PASSWORD));
+        assertThat(List.copyOf(LOG.list).stream().skip(before))
+                .noneMatch(event -> event.getLevel() == Level.WARN
+                        && event.getFormattedMessage().contains("127.0.0.77"));
     }
 
     private static CertifiedKey certificate(String user) {

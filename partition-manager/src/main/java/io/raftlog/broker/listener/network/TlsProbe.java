@@ -12,7 +12,6 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out which node serves a secured port. A node is no user, so it cannot ask. It recognizes the other node by its
@@ -27,49 +26,39 @@ public final class TlsProbe {
      *
      * @param certificate in DER form
      * @param timeout the timeout of each read
-     * @throws IOException if the handshake fails for another reason
+     * @throws IOException if the handshake fails
      */
     public static Optional<String> mismatch(Socket socket, String host, byte[] certificate, Duration timeout)
             throws IOException {
-        var pinned = new Pinned(certificate);
         socket.setSoTimeout((int) timeout.toMillis());
-        try (var tls =
-                (SSLSocket) context(pinned).getSocketFactory().createSocket(socket, host, socket.getPort(), true)) {
+        try (var tls = (SSLSocket) context().getSocketFactory().createSocket(socket, host, socket.getPort(), true)) {
             tls.startHandshake();
-            return Optional.empty();
-        } catch (IOException e) {
-            if (pinned.other == null) {
-                throw new IOException("no TLS handshake: " + e.getMessage(), e);
-            }
-            return Optional.of("another certificate is shown there: " + pinned.other.getSubjectX500Principal());
+            var shown = (X509Certificate) tls.getSession().getPeerCertificates()[0];
+            return Arrays.equals(shown.getEncoded(), certificate)
+                    ? Optional.empty()
+                    : Optional.of("another certificate is shown there: " + shown.getSubjectX500Principal());
+        } catch (IOException | CertificateException e) {
+            throw new IOException("no TLS handshake: " + e.getMessage(), e);
         }
     }
 
-    private static SSLContext context(TrustManager trust) throws IOException {
+    private static SSLContext context() throws IOException {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(null, new TrustManager[] {trust}, null);
+            context.init(null, new TrustManager[] {new TrustsAnyServer()}, null);
             return context;
         } catch (GeneralSecurityException e) {
             throw new IOException(e);
         }
     }
 
-    private static final class Pinned implements X509TrustManager {
-        private final byte[] expected;
-        private @Nullable X509Certificate other;
-
-        Pinned(byte[] expected) {
-            this.expected = expected;
-        }
-
+    /**
+     * The certificate is compared after the handshake. A restarted node has a new one, and would log an aborted handshake as a
+     * failed login.
+     */
+    private static final class TrustsAnyServer implements X509TrustManager {
         @Override
-        public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-            if (!Arrays.equals(chain[0].getEncoded(), expected)) {
-                other = chain[0];
-                throw new CertificateException("not the expected certificate");
-            }
-        }
+        public void checkServerTrusted(X509Certificate[] chain, String authType) {}
 
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
