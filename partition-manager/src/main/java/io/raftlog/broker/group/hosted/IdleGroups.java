@@ -161,7 +161,8 @@ final class IdleGroups {
                 Names.printable(groupId),
                 Instant.ofEpochMilli(lastUsedMs(groupId))));
         // The write is not atomic, because the records may not fit into one Raft entry.
-        return new CoordinatorResult<>(delete(victims).records(), false);
+        return new CoordinatorResult<>(
+                victims.isEmpty() ? List.of() : delete(victims).records(), false);
     }
 
     private long excess(ToLongFunction<Amounts> resource, long limit) {
