@@ -135,7 +135,7 @@ public record Failure(Refusal refusal, boolean definite, Optional<LeaderHint> le
                     "node at " + node + ": this machine cannot resolve the name " + node.host(),
                     "if this is a node's advertised address, set advertised to one that clients can reach");
         }
-        Optional<Failure> tls = TlsFailures.explain(node, status.getCause());
+        Optional<Failure> tls = TlsFailures.explain(node, status);
         if (tls.isPresent()) {
             return tls.get();
         }

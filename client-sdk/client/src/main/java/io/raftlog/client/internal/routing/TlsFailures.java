@@ -1,8 +1,10 @@
 package io.raftlog.client.internal.routing;
 
+import io.grpc.Status;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.raftlog.common.Throwables;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.DefaultPorts;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import java.security.cert.CertificateException;
@@ -13,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
-import org.jspecify.annotations.Nullable;
 
 /** Explains the failures of a TLS handshake that no retry mends. A handshake that was merely cut is not one of them. */
 final class TlsFailures {
@@ -29,7 +30,13 @@ final class TlsFailures {
 
     private TlsFailures() {}
 
-    static Optional<Failure> explain(NodeAddress node, @Nullable Throwable failure) {
+    static Optional<Failure> explain(NodeAddress node, Status status) {
+        if (String.valueOf(status.getDescription()).contains("Failed ALPN negotiation")) {
+            return refused(
+                    "the port at " + node + " speaks TLS but not HTTP/2, as a port for Kafka clients does",
+                    "use the port of the node's setting listen, which is " + DefaultPorts.CLIENT + " by default");
+        }
+        Throwable failure = status.getCause();
         List<Throwable> causes = new ArrayList<>();
         for (Throwable each = failure; each != null; each = each.getCause()) {
             causes.add(each);
