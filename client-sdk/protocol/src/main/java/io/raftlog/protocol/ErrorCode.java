@@ -214,7 +214,7 @@ public enum ErrorCode {
             false,
             DID_NOT_HAPPEN,
             "A certificate or key cannot be read, has expired, or does not fit the other."),
-    CERTIFICATE_EXPIRING(7013, false, NO_REQUEST, "A certificate of the node expires soon."),
+    CERTIFICATE_EXPIRING(7013, false, NO_REQUEST, "A certificate of the node, or of one of its clients, expires soon."),
     KEYS_MISSING(7014, false, DID_NOT_HAPPEN, "The node has no keys, but its addresses or its cluster require them."),
     UNKNOWN_USER(7020, false, DID_NOT_HAPPEN, "There is no such user, or it has no such credential."),
     USER_EXISTS(7021, false, DID_NOT_HAPPEN, "A user of this name already exists."),

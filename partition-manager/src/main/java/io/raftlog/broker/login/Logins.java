@@ -20,11 +20,13 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.Severity;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tls.CertificateIdentity;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -53,6 +55,7 @@ import org.slf4j.LoggerFactory;
 public final class Logins implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Logins.class);
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration EXPIRY_WARNING = Duration.ofDays(14);
 
     /** Strangers can keep these threads busy, so they get a quarter of the processors. */
     private static final int THREADS = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
@@ -145,6 +148,9 @@ public final class Logins implements AutoCloseable {
     private final ThrottledLog log = new ThrottledLog(LOG::warn, System::nanoTime);
     private final ThrottledLog infoLog = new ThrottledLog(LOG::info, System::nanoTime);
     private final Set<Session> sessions = ConcurrentHashMap.newKeySet();
+
+    /** The sessions whose certificate is from the cluster's CA, and so long-lived that nothing renews it automatically. */
+    private final Set<Session> withManualRenewal = ConcurrentHashMap.newKeySet();
 
     /** Whether the last {@link #maintain} found the copy {@link Freshness#EXPIRED}. Requests read this instead. */
     private volatile boolean copyExpired;
@@ -249,6 +255,9 @@ public final class Logins implements AutoCloseable {
                 Identity identity = identify(chain);
                 Session session =
                         open(stranger, identity, security.keys().orElseThrow().trust(chain)::holds);
+                if (!identity.external() && lifetime(chain.get(0)).compareTo(EXPIRY_WARNING.multipliedBy(2)) > 0) {
+                    withManualRenewal.add(session);
+                }
                 audit.loggedIn(session.caller(), CERTIFICATE);
                 return CompletableFuture.completedFuture(session);
             }
@@ -259,6 +268,12 @@ public final class Logins implements AutoCloseable {
         } catch (RejectedLogin | RequestException e) {
             return failed(stranger, "", chain.isEmpty() ? NONE : CERTIFICATE, e).toFuture();
         }
+    }
+
+    private static Duration lifetime(X509Certificate certificate) {
+        return Duration.between(
+                certificate.getNotBefore().toInstant(),
+                certificate.getNotAfter().toInstant());
     }
 
     /** The admin needs no metadata, so it can still inspect and recover a cluster that has lost its majority. */
@@ -473,6 +488,7 @@ public final class Logins implements AutoCloseable {
         for (Session session : sessions) {
             session.endIfInvalid().ifPresent(reason -> logEnd(session.caller(), reason));
         }
+        withManualRenewal.retainAll(sessions);
         passwords.retain(access.get());
         tokens.ifPresent(issuer -> issuer.keys().refresh());
         return CHECK_INTERVAL;
@@ -488,14 +504,36 @@ public final class Logins implements AutoCloseable {
     }
 
     public List<StatusNotice> notices() {
-        return tokens.flatMap(issuer -> issuer.keys().failure()).stream()
+        return Stream.concat(expiringCertificate().stream(), issuerFailure().stream())
+                .toList();
+    }
+
+    /** Names the client certificate in use that expires first, if that is soon. */
+    private Optional<StatusNotice> expiringCertificate() {
+        Instant soon = clock.instant().plus(EXPIRY_WARNING);
+        return withManualRenewal.stream()
+                .filter(session -> session.expiry().orElseThrow().isBefore(soon))
+                .min(Comparator.comparing(session -> session.expiry().orElseThrow()))
+                .map(session -> new StatusNotice(
+                        ErrorCode.CERTIFICATE_EXPIRING,
+                        session.caller().user(),
+                        "a client of user \"" + Names.printable(session.caller().user())
+                                + "\" has a certificate that expires at "
+                                + session.expiry().orElseThrow(),
+                        "give it a new one:  "
+                                + ShellCommand.of(
+                                        "user certificate", session.caller().user()),
+                        Severity.WARNING));
+    }
+
+    private Optional<StatusNotice> issuerFailure() {
+        return tokens.flatMap(issuer -> issuer.keys().failure())
                 .map(failure -> new StatusNotice(
                         ErrorCode.LOGIN_UNAVAILABLE,
                         "the keys of the OIDC issuer cannot be fetched, so tokens with a new key are not accepted: "
                                 + Names.escaped(failure),
                         "check oidc.issuer, oidc.ca, and the network between this node and the issuer",
-                        Severity.WARNING))
-                .toList();
+                        Severity.WARNING));
     }
 
     @Override

@@ -102,6 +102,8 @@ class SecuredClientPortsTest {
                         "listen",
                         nodes.address("default", id) + ",plain://" + nodes.address("plain", id) + ",decoy://"
                                 + nodes.address("decoy", id),
+                        "kafka.listen",
+                        nodes.address("kafka", id).toString(),
                         "advertised",
                         "decoy://" + nodes.address("impostor", id),
                         "oidc.issuer",
@@ -200,6 +202,37 @@ class SecuredClientPortsTest {
     void aTlsClientIsToldThatAPortSpeaksNoTls() {
         assertThat(refusal(login("shop", PASSWORD).withBootstrapServers(List.of(nodes.address("plain", 1)))))
                 .hasMessageContaining("speaks no TLS");
+    }
+
+    @Test
+    void aTlsClientIsToldThatAPortIsForKafkaClients() {
+        assertThat(refusal(login("shop", PASSWORD).withBootstrapServers(List.of(nodes.address("kafka", 1)))))
+                .hasMessageContaining("a port for Kafka clients");
+    }
+
+    @Test
+    void theNodeWarnsBeforeALongLivedClientCertificateExpires() {
+        Map<String, Duration> ages = Map.of("new", Duration.ZERO, "old", Duration.ofDays(360));
+        List<RaftlogClient> clients = new ArrayList<>();
+        ages.forEach((user, age) -> clients.add(withCertificate(user, Duration.ofDays(365), age)));
+        clients.add(withCertificate("brief", Duration.ofHours(1), Duration.ofMinutes(50)));
+        try {
+            clients.forEach(client -> client.admin().security().whoAmI().join());
+
+            eventually()
+                    .untilAsserted(() -> assertThat(
+                                    admin.admin().nodeStatus(1).join().notices().toString())
+                            .contains("user \"old\"")
+                            .doesNotContain("\"new\"", "\"brief\""));
+        } finally {
+            clients.forEach(RaftlogClient::close);
+        }
+    }
+
+    private RaftlogClient withCertificate(String user, Duration lifetime, Duration age) {
+        var key = nodes.authority.issueUser(user, lifetime, Instant.now().minus(age));
+        return RaftlogClient.connect(
+                nodes.withoutLogin().withCredentials(Credentials.certificate(key.key(), key.chain())));
     }
 
     @Test
