@@ -15,6 +15,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -39,6 +41,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -181,6 +184,17 @@ class MirrorTest {
                     .get();
         }
 
+        try (var consumer = new KafkaConsumer<>(
+                kafka.with(Map.of("group.id", "rewound", "enable.auto.commit", false)),
+                new StringDeserializer(),
+                new StringDeserializer())) {
+            consumer.subscribe(List.of("busy"));
+            await().pollInSameThread()
+                    .atMost(KafkaClients.DEADLINE)
+                    .until(() -> !consumer.poll(Duration.ofMillis(100)).isEmpty());
+            assertThat(commands.fail("mirror compare" + from("busy"))).contains("it consumes on both sides");
+        }
+
         mirror.kill();
         admin.alterConsumerGroupOffsets("reset", Map.of(busy, new OffsetAndMetadata(0)))
                 .all()
@@ -189,7 +203,8 @@ class MirrorTest {
 
         assertThat(commands.run("mirror promote --apply" + from("busy")))
                 .containsPattern("busy +2\n")
-                .contains("group \"rewound\" keeps offset 1 on the target, where the source has 0")
+                .containsPattern("group \"rewound\" keeps offset 1 of busy.0 on the target, where the source has 0")
+                .contains("raftlog group reset-offsets rewound --topic busy:0 --to 0 --apply")
                 .doesNotContain("\"reset\"");
 
         try (KafkaProducer<String, String> producer = raftlog.producer()) {

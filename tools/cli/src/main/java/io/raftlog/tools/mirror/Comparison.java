@@ -463,8 +463,12 @@ public final class Comparison {
                             || found.offset() < Math.min(offset.offset(), now)
                             || (found.copied() && found.offset() > Math.max(offset.offset(), now)))) {
                 wrong.add(line);
-            } else if (found != null && !found.copied() && found.offset() > offset.offset() && !group.active()) {
-                ahead.add(line + ", which is right if its consumers have moved");
+            } else if (found != null && !found.copied() && found.offset() > Math.max(offset.offset(), now)) {
+                if (group.active()) {
+                    wrong.add(line + "; it consumes on both sides, and would skip records after the switch");
+                } else {
+                    ahead.add(line + ", which is right only if its consumers have moved");
+                }
             }
         });
     }

@@ -6,6 +6,7 @@ import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.common.Futures;
 import io.raftlog.model.PartitionId;
+import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -77,7 +78,9 @@ final class GroupSync {
     }
 
     /** Returns a line for each group that is elsewhere on the target, although it was just committed. */
-    List<String> differences(Map<String, Map<PartitionId, CommittedOffset>> offsets) throws Exception {
+    List<String> differences(
+            Map<String, Map<PartitionId, CommittedOffset>> offsets, Map<PartitionId, TopicPartition> names)
+            throws Exception {
         List<String> groups = offsets.keySet().stream().sorted().toList();
         var onTarget = Workers.await(Futures.inBatches(
                 groups,
@@ -87,21 +90,30 @@ final class GroupSync {
         for (int i = 0; i < groups.size(); i++) {
             String group = groups.get(i);
             Map<PartitionId, CommittedOffset> found = onTarget.get(i);
-            offsets.getOrDefault(group, Map.of()).values().stream()
-                    .flatMap(wanted -> difference(wanted, found.get(wanted.partition())).stream())
-                    .findFirst()
-                    .ifPresent(difference -> lines.add(
-                            label(group) + " " + difference + ". Unless its consumers have moved, correct that:  "
-                                    + ShellCommand.of("group reset-offsets", group)));
+            List<CommittedOffset> different = offsets.getOrDefault(group, Map.of()).values().stream()
+                    .filter(wanted -> offsetOf(found.get(wanted.partition())) != wanted.offset())
+                    .toList();
+            if (!different.isEmpty()) {
+                CommittedOffset first = different.get(0);
+                TopicPartition name = Objects.requireNonNull(names.get(first.partition()));
+                long kept = offsetOf(found.get(first.partition()));
+                lines.add(label(group) + " keeps " + (kept < 0 ? "no offset" : "offset " + kept) + " of " + name
+                        + " on the target, where the source has " + first.offset()
+                        + (different.size() == 1
+                                ? ""
+                                : "; mirror compare lists all " + different.size() + " partitions that differ")
+                        + ". Unless its consumers have moved, correct that:  "
+                        + ShellCommand.of("group reset-offsets", group)
+                                .with("--topic", name.topic() + ":" + name.partition())
+                                .with("--to", first.offset())
+                                .with("--apply"));
+            }
         }
         return lines;
     }
 
-    private static Optional<String> difference(CommittedOffset source, @Nullable CommittedOffset target) {
-        return target != null && target.offset() == source.offset()
-                ? Optional.empty()
-                : Optional.of((target == null ? "keeps no offset" : "keeps offset " + target.offset())
-                        + " on the target, where the source has " + source.offset());
+    private static long offsetOf(@Nullable CommittedOffset committed) {
+        return committed == null ? -1 : committed.offset();
     }
 
     private static String label(String group) {

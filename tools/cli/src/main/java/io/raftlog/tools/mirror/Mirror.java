@@ -493,7 +493,9 @@ public final class Mirror implements AutoCloseable {
             refusals.add("the offsets of groups: the copy has stalled", "");
         } else {
             commitGroups(checkpoint, refusals);
-            groupSync.differences(offsetsOf(checkpoint)).forEach(listener::warn);
+            Map<PartitionId, TopicPartition> names = new HashMap<>();
+            partitions.forEach((name, partition) -> names.put(partition.id(), name));
+            groupSync.differences(offsetsOf(checkpoint), names).forEach(listener::warn);
         }
         List<TopicPlan> complete = new ArrayList<>();
         for (TopicPlan plan : checkpoint.topics()) {

@@ -56,7 +56,7 @@ groups:
     annotations: {summary: "node {{ $labels.node }} has used over 90% of its heap for {{ $labels.budget }}", run: "raftlog cluster info -o wide"}
   # A group that has stopped counts if it was active for an hour of the last day. A one-time group was not.
   - alert: RaftlogGroupFallsBehind
-    expr: raftlog_group_lag_seconds > 300 and delta(raftlog_group_lag_seconds[10m]) > 0 and on (cluster, group) (raftlog_group_active > 0 or sum_over_time(raftlog_group_active[1d:1m]) > 60)
+    expr: raftlog_group_lag_seconds{group!="raftlog-mirror"} > 300 and delta(raftlog_group_lag_seconds[10m]) > 0 and on (cluster, group) (raftlog_group_active > 0 or sum_over_time(raftlog_group_active[1d:1m]) > 60)
     for: 10m
     labels: {severity: warning}
     annotations: {summary: "{{ $labels.group }} is {{ $value }} s behind on {{ $labels.topic }}, and the lag grows", run: "raftlog group describe {{ $labels.group }}"}
