@@ -19,6 +19,9 @@ keysSecret: raftlog-keys
 # none: pods may share a machine, for development.
 spread: zones
 
+# Whether a Kubernetes before 1.35 has the feature gate PodTopologyLabelsAdmission, with which it can use zones too.
+podTopologyLabels: false
+
 # The heap is a quarter of the memory limit. The rest is for the page cache. A CPU limit would delay heartbeats.
 resources:
   requests: {cpu: "1", memory: 4Gi}
@@ -37,7 +40,7 @@ env: []
 rollout:
   # The time for which a restarted pod must be ready before the next one stops. Clients need it to find the new address.
   minReadySeconds: 30
-  # The longest time for which a deleted pod keeps serving while the cluster is not healthy.
+  # The longest time for which a deleted pod keeps serving while another pod is not ready.
   healthTimeoutSeconds: 300
 
 # Listeners for clients outside of Kubernetes. Each pod gets a service, because clients connect to every node.

@@ -63,7 +63,7 @@ spec:
             - |
               {{- if eq .Values.spread "zones" }}
               [ -n "$RAFTLOG_NODE_RACK" ] || {
-                echo "raftlog: the pod has no label topology.kubernetes.io/zone. Before Kubernetes 1.35, set spread=hosts." >&2
+                echo "raftlog: the pod has no label topology.kubernetes.io/zone. Set spread=hosts, and delete all pods." >&2
                 exit 78
               }
               {{- end }}
@@ -153,7 +153,8 @@ spec:
             timeoutSeconds: 5
           lifecycle:
             # A rolling update ignores the disruption budget, and deletes a pod while one with a lower ordinal is down.
-            # So a ready node keeps serving until the cluster can spare it.
+            # So a ready node keeps serving until all others are ready. The cluster's health would not do, because it
+            # fails during an update that adds a listener.
             preStop:
               exec:
                 command:
@@ -162,8 +163,13 @@ spec:
                   - sh
                   - -c
                   - |
-                    passes() { wget -q -O /dev/null "http://127.0.0.1:9480/health/$1"; }
-                    while passes ready && ! passes cluster; do sleep 1; done
+                    is_ready() { wget -q -T 5 -O /dev/null "http://$1:9480/health/ready"; }
+                    all_ready() {
+                      for id in $(seq "$(cat /etc/raftlog/chart/replicas)"); do
+                        is_ready "{{ $name }}-$id.{{ $domain }}" || return 1
+                      done
+                    }
+                    while is_ready 127.0.0.1 && ! all_ready; do sleep 1; done
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false
@@ -171,6 +177,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/raftlog}
+            - {name: chart, mountPath: /etc/raftlog/chart, readOnly: true}
             - {name: keys, mountPath: /etc/raftlog/keys, readOnly: true}
             {{- if .Values.certManager.issuerRef }}
             - {name: tls, mountPath: /etc/raftlog/tls, readOnly: true}
@@ -178,6 +185,8 @@ spec:
             # The codecs of commands unpack their native libraries here.
             - {name: tmp, mountPath: /tmp}
       volumes:
+        - name: chart
+          configMap: {name: {{ $name }}}
         - name: keys
           secret: {secretName: {{ .Values.keysSecret | quote }}, defaultMode: 0440}
         {{- if .Values.certManager.issuerRef }}

@@ -91,7 +91,7 @@ class HelmChartTest {
         kubernetes.run("""
                 echo a-password-of-the-admin >admin.password
                 kubectl create secret generic raftlog-keys --from-file=cluster.pem --from-file=admin.password
-                helm install raftlog ./chart -f values.yaml -f outside.yaml -f metrics.yaml --set rollout.minReadySeconds=5
+                helm install raftlog ./chart -f values.yaml -f metrics.yaml --set rollout.minReadySeconds=5,podTopologyLabels=true
                 """);
         awaitRollout(3);
         assertRacks("a", "b", "c");
@@ -102,7 +102,6 @@ class HelmChartTest {
         String arguments = DOMAIN + ":9401 " + DOMAIN + ":9092 " + Loss.NONE + " " + folder.resolve("ca.pem");
         var clients = OperationsClients.start(hosts, CLIENT, arguments, folder);
         clients.check("the installation");
-        assertOutsideClientsAreServed(3);
         assertScrapesSucceed();
 
         kubernetes.holdBack("raftlog-1");
@@ -111,7 +110,7 @@ class HelmChartTest {
         assertThat(kubernetes.run("! " + eviction("raftlog-2"))).contains("disruption budget");
 
         // The update begins while a pod is down, and the controller deletes the last pod regardless.
-        kubernetes.run("helm upgrade raftlog ./chart --reuse-values -f certificate.yaml");
+        kubernetes.run("helm upgrade raftlog ./chart --reuse-values -f certificate.yaml -f outside.yaml");
         issueCertificate();
         kubernetes.await(
                 "the update",
@@ -166,6 +165,8 @@ class HelmChartTest {
                 .forEach((values, reason) -> assertThat(
                                 kubernetes.run("! helm template raftlog ./chart --set " + values))
                         .contains(reason));
+
+        assertThat(kubernetes.run("! helm install raftlog ./chart")).contains("spread=hosts");
 
         assertThat(startOfSecondPod("--set spread=none,external.type=NodePort -f values.yaml")
                         .lines())

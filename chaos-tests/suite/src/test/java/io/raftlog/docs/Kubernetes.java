@@ -213,7 +213,7 @@ final class Kubernetes {
                         .as("%s runs; its output is in %s", name, folder)
                         .isTrue();
                 report(name, pod);
-            } else if (!machine(object).isEmpty() && !heldBack.contains(name) && mountSecrets(object)) {
+            } else if (!machine(object).isEmpty() && !heldBack.contains(name) && mountVolumes(object)) {
                 start(name, object);
             }
         }
@@ -235,7 +235,7 @@ final class Kubernetes {
     }
 
     /** Returns false if one of the pod's secrets does not exist yet. */
-    private boolean mountSecrets(JsonNode pod) throws IOException {
+    private boolean mountVolumes(JsonNode pod) throws IOException {
         Map<String, String> paths = new HashMap<>();
         container(pod)
                 .required("volumeMounts")
@@ -243,24 +243,29 @@ final class Kubernetes {
                         mount.required("name").asText(),
                         mount.required("mountPath").asText()));
         for (JsonNode volume : pod.at("/spec/volumes")) {
-            if (!volume.has("secret")) {
+            boolean isSecret = volume.has("secret");
+            if (!isSecret && !volume.has("configMap")) {
                 continue;
             }
-            JsonNode secret = get("secret --ignore-not-found "
-                    + volume.at("/secret/secretName").asText());
-            if (secret.isMissingNode()) {
+            JsonNode source = volume.required(isSecret ? "secret" : "configMap");
+            JsonNode files = get(
+                    isSecret
+                            ? "secret --ignore-not-found "
+                                    + source.required("secretName").asText()
+                            : "configmap " + source.required("name").asText());
+            if (files.isMissingNode()) {
                 return false;
             }
             var script = new StringBuilder("mkdir -p %1$s; cd %1$s\n"
                     .formatted(paths.get(volume.required("name").asText())));
-            secret.required("data")
-                    .forEachEntry((file, content) ->
-                            script.append("echo %s | base64 -d >%s\n".formatted(content.asText(), file)));
+            files.required("data")
+                    .forEachEntry((file, content) -> script.append("echo %s %s >%s\n"
+                            .formatted(NetworkHosts.quote(content.asText()), isSecret ? "| base64 -d" : "", file)));
             hosts.run(
                     machine(pod),
                     script
                             + "chmod %o *"
-                                    .formatted(volume.at("/secret/defaultMode").asInt()));
+                                    .formatted(source.required("defaultMode").asInt()));
         }
         return true;
     }
