@@ -39,7 +39,8 @@ class NoticeRules {
     /** Matches the test-only jars on this module's class path, which are not redistributed. */
     private static final Pattern ONLY_FOR_TESTS =
             Pattern.compile("junit-.*|jqwik.*|assertj-core|byte-buddy|awaitility|hamcrest|archunit.*|opentest4j"
-                    + "|apiguardian-api|surefire-.*|selenium-.*|opentelemetry-.*|auto-service-annotations");
+                    + "|apiguardian-api|surefire-.*|selenium-.*|opentelemetry-.*|auto-service-annotations"
+                    + "|kafka-streams|rocksdbjni");
 
     @Test
     void exactlyTheJarsOfTheDistributionAreNamed() throws IOException {
