@@ -32,7 +32,16 @@
         <include>README.md</include>
         <include>CHANGELOG.md</include>
         <include>SECURITY.md</include>
+        <include>CONTRIBUTING.md</include>
         <include>docs/**</include>
+        <!-- The pages link to these sources. -->
+        <include>client-sdk/examples/README.md</include>
+        <include>client-sdk/examples/src/main/**</include>
+        <include>client-sdk/examples/connect/*.properties</include>
+        <include>client-sdk/examples/other-languages/pages.*</include>
+        <include>client-sdk/examples/starter/pom.xml</include>
+        <include>client-sdk/examples/starter/src/**</include>
+        <include>client-sdk/outside/src/test/java/example/spring/**</include>
       </includes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
