@@ -237,8 +237,9 @@ def threads(results):
 
 def describe_rounds(results):
     counts = sorted(set(Counter((each["row"], each["system"], each["client"]) for each in results).values()))
-    if counts == [1]:
-        return "Each figure is from **one round**. On a shared machine, rounds often differ by a third."
+    if counts[0] == 1:
+        more = "" if counts == [1] else ", unless it is the median of several and is followed by their range"
+        return f"Each figure is from **one round**{more}. On a shared machine, rounds often differ by a third."
     return f"A figure is the median of {' or '.join(map(str, counts))} rounds, followed by their range."
 
 
@@ -249,7 +250,7 @@ def losses(results):
     for section in SECTIONS:
         for title, row in cells(results, section).items():
             for ours, theirs in duels:
-                if ours in row and theirs in row and (advantage := section.advantage(row[ours], row[theirs])) < 1:
+                if ours in row and theirs in row and (advantage := round(section.advantage(row[ours], row[theirs]), 2)) < 1:
                     a, b = values(row[ours], section.field), values(row[theirs], section.field)
                     overlap = " (the ranges overlap)" * (min(a) <= max(b) and min(b) <= max(a))
                     lines.append(f"| {section.title}: {title} | {label(ours)} | {label(theirs)} | {advantage:.2f}{overlap} |")
