@@ -168,7 +168,8 @@ final class BackgroundTasks implements AutoCloseable {
                                 () -> serving.gate().refusal().isEmpty(),
                                 groups,
                                 transfer,
-                                consensus.liveness()::mayLead)::run));
+                                consensus.liveness()::mayLead,
+                                consensus.liveness()::quorumRoundTripMs)::run));
         MetadataVoters voters = new MetadataVoters(
                 nodeId,
                 metadataGroupId,
@@ -260,6 +261,7 @@ final class BackgroundTasks implements AutoCloseable {
             impairment.update(new Impairment.Observation(
                     storage.epochs().writeLatencyMs(),
                     liveness.schedulingDelayMs(),
+                    liveness.quorumRoundTripMs(),
                     liveness.heard().stream().collect(Collectors.toMap(id -> id, liveness::conditionOf)),
                     consensus.metadata().leaderId(),
                     consensus.freshness().lag().map(MetadataFreshness.Lag::age).orElse(Duration.ZERO)));

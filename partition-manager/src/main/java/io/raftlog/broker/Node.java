@@ -240,8 +240,11 @@ public final class Node implements AutoCloseable {
         Recovery recovery = Recovery.start(context, storage, consensus);
         Serving serving = Serving.start(context, storage, consensus, logs, coordinator, recovery);
         BackgroundTasks tasks = resources.add(new BackgroundTasks(context, storage, consensus, serving, logs));
-        var handover =
-                new LeadershipHandover(consensus.groups(), config.timing().election(), consensus.liveness()::mayLead);
+        var handover = new LeadershipHandover(
+                consensus.groups(),
+                config.timing().election(),
+                consensus.liveness()::mayLead,
+                consensus.liveness()::quorumRoundTripMs);
         return new Node(
                 config,
                 context.security(),

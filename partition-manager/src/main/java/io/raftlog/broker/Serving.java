@@ -260,6 +260,7 @@ record Serving(
                                 storage.space().low(),
                                 storage.epochs().writeLatencyMs(),
                                 consensus.impairment().schedulingDelayMs(),
+                                consensus.liveness().quorumRoundTripMs(),
                                 consensus.metadata().replicaLeaderId() == config.nodeId(),
                                 consensus.liveness().heard(),
                                 logs.damaged())));

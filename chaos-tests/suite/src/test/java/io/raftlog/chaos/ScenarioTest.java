@@ -49,6 +49,9 @@ class ScenarioTest {
     /** With this seed, bit rot hits the last batches, a rollback follows a replacement, and an fsync takes five seconds. */
     private static final long WORST_CASE_SEED = 1;
 
+    /** With this seed, a slow link has nearly the longest delay and jitter. */
+    private static final long SLOWEST_LINK_SEED = 2773;
+
     /**
      * A reduced rate, because Kafka's library adds six workloads. At the usual rate, a machine with two CPUs would have
      * no capacity left for a failover.
@@ -208,6 +211,23 @@ class ScenarioTest {
                         Duration.ofSeconds(2),
                         WORST_CASE_SEED),
                 fault(FaultKind.BAD_SECTOR, 2));
+    }
+
+    /** Under that leader, a transaction would take longer than its timeout. */
+    @LongRunning("about two minutes")
+    @Test
+    void transactionsGoOnWhenTheNetworkOfTheMetadataLeaderIsSlow() throws Exception {
+        assertValid(
+                LAYOUT,
+                cluster -> Testbed.of(cluster, SEED),
+                cluster -> new KafkaLibrary(cluster.kafkaServers(), "consumer"),
+                new PlannedFault(
+                        FaultKind.SLOW,
+                        FaultTarget.METADATA_LEADER,
+                        ACKS_BEFORE,
+                        Duration.ZERO,
+                        Duration.ofSeconds(40),
+                        SLOWEST_LINK_SEED));
     }
 
     @LongRunning("about a minute")

@@ -129,7 +129,7 @@ public enum ErrorCode {
             4019,
             false,
             NO_REQUEST,
-            "The node has a slow disk, too little CPU time, a broken link or stale metadata, so other nodes lead in its place."),
+            "The node has a slow disk or network, too little CPU time, a broken link or stale metadata, so other nodes lead in its place."),
     PORT_UNREACHABLE(4020, false, NO_REQUEST, "A node is unreachable at its advertised address."),
     COORDINATOR_FAILED(4021, false, NO_REQUEST, "The group coordinator failed to start."),
     BUDGET_SCARCE(

@@ -12,6 +12,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +28,10 @@ public final class LeadershipHandover {
     static final int MAX_CONCURRENT_TRANSFERS = 8;
 
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(1);
+
+    /** The timeout of a transfer grows by this many round trips, because the successor catches up and is then elected. */
+    private static final int ROUND_TRIPS_PER_TRANSFER = 6;
+
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     private record Transfer(UUID group, int successor) {}
@@ -34,6 +39,7 @@ public final class LeadershipHandover {
     private final RaftGroups groups;
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
+    private final LongSupplier roundTripMs;
     /**
      * The transfers attempted so far. A transfer is never retried, because a retry would not help: if this node still
      * leads the group afterwards, the successor has either failed, or returned the leadership because it is stopping
@@ -47,11 +53,14 @@ public final class LeadershipHandover {
     /**
      * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead tests whether a node is eligible for leadership
+     * @param roundTripMs the round-trip time to the other nodes
      */
-    public LeadershipHandover(RaftGroups groups, Duration contactTimeout, IntPredicate mayLead) {
+    public LeadershipHandover(
+            RaftGroups groups, Duration contactTimeout, IntPredicate mayLead, LongSupplier roundTripMs) {
         this.groups = groups;
         this.contactTimeout = contactTimeout;
         this.mayLead = mayLead;
+        this.roundTripMs = roundTripMs;
     }
 
     /** Calls {@link #handOver} for a node that is stopping, and logs how many groups the node still leads. */
@@ -114,7 +123,8 @@ public final class LeadershipHandover {
 
     /** Runs the transfers concurrently, and returns how many succeeded. */
     private int run(List<Transfer> transfers, long deadlineNanos) throws InterruptedException {
-        long timeout = Math.max(1, Math.min(TRANSFER_TIMEOUT.toNanos(), deadlineNanos - System.nanoTime()));
+        Duration needed = TRANSFER_TIMEOUT.plusMillis(ROUND_TRIPS_PER_TRANSFER * roundTripMs.getAsLong());
+        long timeout = Math.max(1, Math.min(needed.toNanos(), deadlineNanos - System.nanoTime()));
         List<CompletableFuture<Boolean>> running = transfers.stream()
                 .map(transfer ->
                         groups.transferLeadership(transfer.group(), transfer.successor(), Duration.ofNanos(timeout)))

@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,6 +33,7 @@ public final class RefusalHandover {
     private final RaftGroups groups;
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
+    private final LongSupplier roundTripMs;
     /** How many passes in a row found that this node is not ready. */
     private int unreadyPasses;
 
@@ -42,6 +44,7 @@ public final class RefusalHandover {
      * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead tests whether a node may lead; any other would transfer the leadership
      *     back
+     * @param roundTripMs the round-trip time to the other nodes
      */
     public RefusalHandover(
             BooleanSupplier unfit,
@@ -49,19 +52,21 @@ public final class RefusalHandover {
             BooleanSupplier ready,
             RaftGroups groups,
             Duration contactTimeout,
-            IntPredicate mayLead) {
+            IntPredicate mayLead,
+            LongSupplier roundTripMs) {
         this.unfit = unfit;
         this.unwanted = unwanted;
         this.ready = ready;
         this.groups = groups;
         this.contactTimeout = contactTimeout;
         this.mayLead = mayLead;
+        this.roundTripMs = roundTripMs;
     }
 
     public Duration run() throws InterruptedException {
         unreadyPasses = ready.getAsBoolean() ? 0 : unreadyPasses + 1;
         boolean all = unfit.getAsBoolean() || unreadyPasses > STARTUP_GRACE_PASSES;
-        int handedOver = new LeadershipHandover(groups, contactTimeout, mayLead)
+        int handedOver = new LeadershipHandover(groups, contactTimeout, mayLead, roundTripMs)
                 .handOver(all ? groups::open : unwanted, HANDOVER_TIMEOUT);
         if (handedOver > 0) {
             LOG.info("handed over {} groups that this node cannot lead", handedOver);

@@ -43,6 +43,7 @@ final class FailureDetector {
     private final LivenessSettings settings;
     private final Map<Integer, Peer> peers = new TreeMap<>();
     private long roundTripMs;
+    private long quorumRoundTripMs;
 
     /** A pre-vote request to send to {@code nodes}. The caller must then call {@link #receivePreVotes} exactly once. */
     record PendingPreVote(Set<Integer> nodes, PreVoteRequest request, Duration timeout) {}
@@ -126,17 +127,24 @@ final class FailureDetector {
         Peer peer = peers.get(node);
         if (peer != null) {
             peer.heartbeats.roundTrip().onResponse(elapsedMs);
-            roundTripMs = peers.values().stream()
+            long[] sortedMs = peers.values().stream()
                     .filter(other -> !other.suspected)
                     .mapToLong(other -> other.heartbeats.roundTrip().estimateMs())
-                    .max()
-                    .orElse(0);
+                    .sorted()
+                    .toArray();
+            roundTripMs = sortedMs.length == 0 ? 0 : sortedMs[sortedMs.length - 1];
+            quorumRoundTripMs = sortedMs.length == 0 ? 0 : sortedMs[(sortedMs.length - 1) / 2];
         }
     }
 
     /** The round-trip time to the farthest node that is not suspected. It is added to the timeouts of a failover. */
     long roundTripMs() {
         return roundTripMs;
+    }
+
+    /** See {@link Liveness#quorumRoundTripMs}. */
+    long quorumRoundTripMs() {
+        return quorumRoundTripMs;
     }
 
     /** Updates the suspicions and returns the pre-vote requests to send. Must be called periodically. */

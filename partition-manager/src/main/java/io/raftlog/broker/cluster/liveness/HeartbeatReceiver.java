@@ -113,6 +113,7 @@ final class HeartbeatReceiver implements AutoCloseable {
                         heartbeat.getDiskFull(),
                         heartbeat.getDiskLatencyMs(),
                         heartbeat.getSchedulingDelayMs(),
+                        heartbeat.getQuorumRoundTripMs(),
                         heartbeat.getLeadsMetadata(),
                         Set.copyOf(heartbeat.getHeardList()),
                         heartbeat.getDamagedPartitionsList().stream()

@@ -74,6 +74,7 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
                 .setDiskFull(beat.condition().diskFull())
                 .setDiskLatencyMs(beat.condition().diskLatencyMs())
                 .setSchedulingDelayMs(beat.condition().schedulingDelayMs())
+                .setQuorumRoundTripMs(beat.condition().quorumRoundTripMs())
                 .setLeadsMetadata(beat.condition().leadsMetadata())
                 .addAllHeard(beat.condition().heard());
         beat.condition().damaged().forEach(partition -> heartbeat.addDamagedPartitions(Protos.partitionId(partition)));

@@ -45,6 +45,7 @@ public final class Impairment {
     public record Observation(
             long diskLatencyMs,
             long schedulingDelayMs,
+            long quorumRoundTripMs,
             Map<Integer, NodeCondition> peers,
             int metadataLeader,
             Duration metadataLag) {}
@@ -65,6 +66,7 @@ public final class Impairment {
         Optional<String> starved = starved(now);
         Optional<String> found = slowDisk(now)
                 .or(() -> starved)
+                .or(() -> slowNetwork(now))
                 .or(() -> brokenLink(now.peers()))
                 .or(() -> staleMetadata(now));
         if (found.isPresent() == reason.isPresent()
@@ -105,7 +107,14 @@ public final class Impairment {
                         + median + " ms on other nodes");
     }
 
-    /** The median of the peers, if this node's value exceeds both {@code minMs} and several times that median. */
+    /** Every write of a leader waits for this round trip, and a transaction for about ten of them. */
+    private static Optional<String> slowNetwork(Observation now) {
+        return medianIfSlower(now, now.quorumRoundTripMs(), RoundTrip.MAX_MS, NodeCondition::quorumRoundTripMs)
+                .map(median -> "its network is slow: a round trip to a majority takes at least "
+                        + now.quorumRoundTripMs() + " ms, and " + median + " ms from other nodes");
+    }
+
+    /** The median of the peers, if this node's value reaches {@code minMs} and exceeds several times that median. */
     private static Optional<Long> medianIfSlower(
             Observation now, long ownMs, long minMs, Function<NodeCondition, Long> valueMs) {
         return now.peers().values().stream()
@@ -113,7 +122,7 @@ public final class Impairment {
                 .sorted()
                 .skip(now.peers().size() / 2)
                 .findFirst()
-                .filter(median -> ownMs > Math.max(minMs, SLOWDOWN_FACTOR * median));
+                .filter(median -> ownMs >= minMs && ownMs > SLOWDOWN_FACTOR * median);
     }
 
     /** Both ends of a broken link are impaired, so the leaderships move to nodes that reach both. */

@@ -75,6 +75,7 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     private volatile List<PeerHealth> peers = List.of();
     private volatile Set<Integer> suspects = Set.of();
     private volatile long roundTripMs;
+    private volatile long quorumRoundTripMs;
     /** The last heartbeat of each node. */
     private final Map<Integer, PeerLinks.Beat> lastBeats = new ConcurrentHashMap<>();
 
@@ -145,6 +146,14 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     /** See {@link SchedulingDelay}. */
     public long schedulingDelayMs() {
         return delay.meanMs();
+    }
+
+    /**
+     * The round-trip time to the nearest majority of the nodes that are not suspected, at most {@link RoundTrip#MAX_MS}; 0 if
+     * unknown.
+     */
+    public long quorumRoundTripMs() {
+        return quorumRoundTripMs;
     }
 
     /** The state of the other nodes, in the order of their ids. */
@@ -312,12 +321,13 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
         detector.takeGroupsToPostpone().forEach(replicas::postponeElection);
         detector.startPings(nowMs).forEach(this::measureRoundTrip);
         roundTripMs = detector.roundTripMs();
+        quorumRoundTripMs = detector.quorumRoundTripMs();
     }
 
     private void measureRoundTrip(int node) {
         long sentNanos = System.nanoTime();
         // A ping that fails says nothing about the distance, so it is ignored.
-        ping(node, RoundTrip.PING_INTERVAL).thenRun(() -> {
+        ping(node, RoundTrip.PING_TIMEOUT).thenRun(() -> {
             long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sentNanos);
             submit(() -> detector.onPingResponse(node, elapsedMs));
         });

@@ -10,7 +10,10 @@ import java.util.Arrays;
  * <p>This class performs no I/O and reads no clock. Not thread-safe.
  */
 final class RoundTrip {
-    static final Duration PING_INTERVAL = Duration.ofSeconds(2);
+    static final Duration PING_INTERVAL = Duration.ofSeconds(1);
+
+    /** Longer than the interval, so that a very slow link is measured too. */
+    static final Duration PING_TIMEOUT = Duration.ofSeconds(10);
 
     /** No two data centres are farther apart, so a longer time indicates a fault. */
     static final long MAX_MS = 500;

@@ -15,7 +15,7 @@ class LeadershipHandoverTest {
     private final MemoryGroups groups = new MemoryGroups();
     private final Set<Integer> ineligible = new HashSet<>();
     private final LeadershipHandover handover =
-            new LeadershipHandover(groups, Duration.ofSeconds(1), node -> !ineligible.contains(node));
+            new LeadershipHandover(groups, Duration.ofSeconds(1), node -> !ineligible.contains(node), () -> 0);
 
     @Test
     void allGroupsAreSpreadOverTheFollowers() throws Exception {

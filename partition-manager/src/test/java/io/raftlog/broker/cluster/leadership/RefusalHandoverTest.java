@@ -24,7 +24,8 @@ class RefusalHandoverTest {
             ready::get,
             groups,
             Duration.ofSeconds(2),
-            node -> !alsoRefusing.contains(node));
+            node -> !alsoRefusing.contains(node),
+            () -> 0);
 
     @Test
     void withEnoughSpaceLeadershipStays() throws Exception {

@@ -20,6 +20,18 @@ class ImpairmentTest {
         assertThat(impairment.reason().isPresent()).isEqualTo(impaired);
     }
 
+    @ParameterizedTest
+    @CsvSource({"500, 1, true", "500, 100, true", "500, 200, false", "500, 500, false", "300, 1, false"})
+    void aNetworkIsSlowOnlyBeyondAnyDistanceAndBesideFasterOnes(long ownMs, long peersMs, boolean impaired) {
+        var peer = new NodeCondition(false, 1, 0, peersMs, false, Set.of(), Set.of());
+
+        for (int i = 0; i < Impairment.STABLE_UPDATES; i++) {
+            impairment.update(new Impairment.Observation(1, 0, ownMs, Map.of(2, peer, 3, peer), 2, Duration.ZERO));
+        }
+
+        assertThat(impairment.reason().isPresent()).isEqualTo(impaired);
+    }
+
     @Test
     void aShortChangeHasNoEffect() {
         Map<Integer, NodeCondition> peers = Map.of(2, peer(1, 1));
@@ -87,19 +99,20 @@ class ImpairmentTest {
     }
 
     private static void observeDelay(Impairment node, int times, long ownMs, long peerMs) {
-        Map<Integer, NodeCondition> peers = Map.of(3, new NodeCondition(false, 1, peerMs, false, Set.of(), Set.of()));
+        Map<Integer, NodeCondition> peers =
+                Map.of(3, new NodeCondition(false, 1, peerMs, 0, false, Set.of(), Set.of()));
         for (int i = 0; i < times; i++) {
-            node.update(new Impairment.Observation(1, ownMs, peers, 3, Duration.ZERO));
+            node.update(new Impairment.Observation(1, ownMs, 0, peers, 3, Duration.ZERO));
         }
     }
 
     private static NodeCondition peer(long diskLatencyMs, Integer... heard) {
-        return new NodeCondition(false, diskLatencyMs, 0, false, Set.of(heard), Set.of());
+        return new NodeCondition(false, diskLatencyMs, 0, 0, false, Set.of(heard), Set.of());
     }
 
     private void observe(int times, long diskLatencyMs, Map<Integer, NodeCondition> peers) {
         for (int i = 0; i < times; i++) {
-            impairment.update(new Impairment.Observation(diskLatencyMs, 0, peers, 2, Duration.ZERO));
+            impairment.update(new Impairment.Observation(diskLatencyMs, 0, 0, peers, 2, Duration.ZERO));
         }
     }
 }

@@ -34,11 +34,11 @@ class RoundTripTest {
     @Test
     void eachLiveNodeIsPingedOnceInAnInterval() {
         assertThat(detector.startPings(0)).containsExactly(LEADER, OTHER);
-        assertThat(detector.startPings(1_999)).isEmpty();
+        assertThat(detector.startPings(999)).isEmpty();
 
-        detector.refused(LEADER, "nothing listens", 1_999);
+        detector.refused(LEADER, "nothing listens", 999);
 
-        assertThat(detector.startPings(2_000)).containsExactly(OTHER);
+        assertThat(detector.startPings(1_000)).containsExactly(OTHER);
     }
 
     @Test
@@ -52,6 +52,19 @@ class RoundTripTest {
 
         detector.onPingResponse(OTHER, 20);
         assertThat(detector.roundTripMs()).isEqualTo(20);
+    }
+
+    @Test
+    void aMajorityIsFarAwayOnlyIfMostPeersAre() {
+        detector.monitor(Set.of(LEADER, OTHER, 4, 5), 0);
+        distance(LEADER, 1);
+        distance(OTHER, 20);
+        distance(4, 900);
+        distance(5, 900);
+        assertThat(detector.quorumRoundTripMs()).isEqualTo(20);
+
+        distance(OTHER, 900);
+        assertThat(detector.quorumRoundTripMs()).isEqualTo(RoundTrip.MAX_MS);
     }
 
     @ParameterizedTest
