@@ -116,8 +116,8 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         if (scratch == null) {
             scratch = builder.withSnapshotRegistry(new SnapshotRegistry(new LogContext()))
                     .build();
-            scratch.registry.idempotentCreateSnapshot(0);
         }
+        scratch.registry.idempotentCreateSnapshot(0);
         scratch.topics = topics;
         try {
             for (CoordinatorRecord record : needed.apply(packed)) {
@@ -126,6 +126,8 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
             return query.apply(scratch.operations);
         } finally {
             scratch.registry.revertToSnapshot(0);
+            // A snapshot keeps every collection that has changed since it was taken, even after a revert.
+            scratch.registry.deleteSnapshot(0);
         }
     }
 

@@ -2,6 +2,7 @@ package io.raftlog.broker.group.hosted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.raftlog.broker.config.GroupLimits;
 import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.GroupOffsets.Commit;
@@ -12,6 +13,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -46,6 +48,26 @@ class OneTimeGroupsTest {
         long end = groups.log.image().endOffset();
         IntStream.range(0, 1_000).forEach(i -> assertOffsets("once-" + i, i));
         assertThat(groups.log.image().endOffset()).as("reading writes nothing").isEqualTo(end);
+    }
+
+    /** Monitoring reads all groups again and again. */
+    @Test
+    void readingAPackedGroupCostsNoMoreAfterManyReads() {
+        int count = 30;
+        IntStream.range(0, count)
+                .forEach(i -> assertThat(commits("ci", "once-" + i, i)).isTrue());
+        groups.advance(Duration.ofHours(1).toMillis());
+        groups.settle();
+        var thread = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+        long[] allocated = new long[40];
+        for (int round = 0; round < allocated.length; round++) {
+            long before = thread.getCurrentThreadAllocatedBytes();
+            IntStream.range(0, count).forEach(i -> assertOffsets("once-" + i, i));
+            allocated[round] = thread.getCurrentThreadAllocatedBytes() - before;
+        }
+
+        assertThat(allocated[allocated.length - 1]).isLessThan(allocated[1] * 3 / 2);
     }
 
     @Test
