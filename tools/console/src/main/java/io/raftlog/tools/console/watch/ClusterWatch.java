@@ -145,7 +145,7 @@ public final class ClusterWatch {
             return CompletableFuture.completedFuture(cached);
         }
         return groupLags
-                .fetch()
+                .fetchUnlessSlow(MAX_WAIT)
                 .thenApply(groups -> new GroupLags(Optional.of(groups), Duration.ZERO, Optional.empty()));
     }
 

@@ -37,7 +37,7 @@ final class Poll<T> {
     private final Duration interval;
     private final InstantSource clock;
 
-    private CompletableFuture<?> inFlight = CompletableFuture.completedFuture(null);
+    private CompletableFuture<T> inFlight = CompletableFuture.completedFuture(null);
     private long lastStarted;
     private long lastRecorded;
     private Instant started = Instant.EPOCH;
@@ -59,7 +59,7 @@ final class Poll<T> {
                 && Duration.between(started, clock.instant()).abs().compareTo(pause) >= 0) {
             fetch();
         }
-        return inFlight;
+        return inFlight.handle((response, thrown) -> null);
     }
 
     /**
@@ -69,9 +69,13 @@ final class Poll<T> {
     synchronized CompletableFuture<T> fetch() {
         started = clock.instant();
         long sequence = ++lastStarted;
-        CompletableFuture<T> result = call.get().whenComplete((response, thrown) -> record(sequence, response, thrown));
-        inFlight = result.handle((response, thrown) -> null);
-        return result;
+        inFlight = call.get().whenComplete((response, thrown) -> record(sequence, response, thrown));
+        return inFlight;
+    }
+
+    /** Like {@link #fetch}, but shares the call in flight if it has taken {@code slow} already. A second would delay both. */
+    synchronized CompletableFuture<T> fetchUnlessSlow(Duration slow) {
+        return last().waiting().compareTo(slow) >= 0 ? inFlight : fetch();
     }
 
     private synchronized void record(long sequence, @Nullable T response, @Nullable Throwable thrown) {

@@ -8,8 +8,10 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
@@ -38,5 +40,28 @@ class PollProperties {
     @Provide
     Arbitrary<List<Integer>> orders() {
         return Arbitraries.shuffle(0, 1, 2, 3);
+    }
+
+    @Example
+    void aSlowCallIsSharedAndAFastOneIsNot() {
+        var now = new AtomicReference<>(Instant.EPOCH);
+        List<CompletableFuture<String>> calls = new ArrayList<>();
+        var poll = new Poll<String>(
+                () -> {
+                    calls.add(new CompletableFuture<>());
+                    return calls.get(calls.size() - 1);
+                },
+                Duration.ZERO,
+                now::get);
+        Duration slow = Duration.ofSeconds(1);
+
+        poll.fetchUnlessSlow(slow);
+        poll.fetchUnlessSlow(slow);
+        now.set(Instant.EPOCH.plus(slow));
+        CompletableFuture<String> shared = poll.fetchUnlessSlow(slow);
+
+        assertThat(calls).hasSize(2);
+        calls.get(1).complete("second");
+        assertThat(shared).isCompletedWithValue("second");
     }
 }
