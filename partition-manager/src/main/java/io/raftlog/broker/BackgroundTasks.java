@@ -316,6 +316,7 @@ final class BackgroundTasks implements AutoCloseable {
                         capacity.replicas(),
                         capacity.limit(),
                         config.rack()),
+                config.dataDirectory(),
                 config.previousRack(),
                 replica,
                 role,

@@ -13,6 +13,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.RaftMember;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -36,6 +37,7 @@ public final class Registration {
     private static final Duration IDLE_DELAY = Duration.ofDays(1);
 
     private final RegisteredNode node;
+    private final Path dataDirectory;
     private final String previousRack;
     private final MetadataReplica replica;
     private final MetadataRole role;
@@ -56,6 +58,7 @@ public final class Registration {
      */
     public Registration(
             RegisteredNode node,
+            Path dataDirectory,
             String previousRack,
             MetadataReplica replica,
             MetadataRole role,
@@ -65,6 +68,7 @@ public final class Registration {
             BooleanSupplier startsEnforcing,
             Optional<Command> firstAdmin) {
         this.node = node;
+        this.dataDirectory = dataDirectory;
         this.previousRack = previousRack;
         this.replica = replica;
         this.role = role;
@@ -194,7 +198,24 @@ public final class Registration {
         return images.atLeast(version).get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
+    /** Whether the cluster waits to rebuild this node's metadata, although no other node could take over meanwhile. */
+    private boolean awaitsRebuildWithoutSource() {
+        MetadataImage image = images.latest();
+        return replica.isOnlyFounder()
+                && !role.knowsOtherVoters()
+                && image.nodes().size() == 1
+                && image.membership().lostMetadata().containsKey(node.nodeId());
+    }
+
     private void refused(Refusal refusal) {
+        if (refusal.code().retriable() && awaitsRebuildWithoutSource()) {
+            outcome.completeExceptionally(new NodeStartException(
+                    ErrorCode.WRONG_DATA_DIRECTORY,
+                    "the metadata in " + dataDirectory
+                            + " belongs to another data directory than its node.identity, and no other node has the metadata",
+                    "restore the whole data directory from one copy"));
+            return;
+        }
         if (refusal.code().retriable()) {
             if (!refusal.message().equals(lastWaitReason)) {
                 lastWaitReason = refusal.message();
