@@ -160,8 +160,11 @@ class SecuredProgramsTest {
         try {
             other.start();
             try (RaftlogClient client = RaftlogClient.connect(other.clientConfig())) {
+                // The target allows both topics, so that only the source's ACLs keep one from being copied.
                 mirrorUser()
                         .may(TOPIC, "old.", CREATE, READ, WRITE, ALTER, DESCRIBE_CONFIGS, ALTER_CONFIGS)
+                        .may(TOPIC, "visits", CREATE, READ, WRITE, ALTER, DESCRIBE_CONFIGS, ALTER_CONFIGS)
+                        .may(TOPIC, "payroll", CREATE, READ, WRITE, ALTER, DESCRIBE_CONFIGS, ALTER_CONFIGS)
                         .may(GROUP, "audit", READ)
                         .createIn(client.admin());
             }
@@ -196,16 +199,16 @@ class SecuredProgramsTest {
 
             await().atMost(KafkaClients.DEADLINE)
                     .untilAsserted(
-                            () -> assertThat(target.listTopics().names().get()).contains("old.visits"));
-            assertThat(to.read("old.visits", read -> read.size() >= 300))
+                            () -> assertThat(target.listTopics().names().get()).contains("visits"));
+            assertThat(to.read("visits", read -> read.size() >= 300))
                     .extracting(ConsumerRecord::value)
                     .containsExactlyElementsOf(numbers(0, 300));
             await().atMost(KafkaClients.DEADLINE)
                     .untilAsserted(() -> assertThat(target.listConsumerGroupOffsets("audit")
                                     .partitionsToOffsetAndMetadata()
                                     .get())
-                            .containsKey(new TopicPartition("old.visits", 0)));
-            assertThat(target.listTopics().names().get()).doesNotContain("old.payroll");
+                            .containsKey(new TopicPartition("visits", 0)));
+            assertThat(target.listTopics().names().get()).doesNotContain("payroll");
         } finally {
             mirror.stop();
             mirror.awaitStop();
