@@ -61,6 +61,8 @@
                   <locale>en_US</locale>
                   <bottom>Apache License 2.0</bottom>
                   <detectOfflineLinks>false</detectOfflineLinks>
+                  <!-- With these pages, the links in the index depend on the order of files in a directory. -->
+                  <use>false</use>
                 </configuration>
               </execution>
             </executions>
