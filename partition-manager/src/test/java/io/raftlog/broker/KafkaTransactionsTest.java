@@ -134,7 +134,10 @@ class KafkaTransactionsTest {
             assertThatThrownBy(zombie::commitTransaction)
                     .isInstanceOfAny(ProducerFencedException.class, InvalidProducerEpochException.class);
             successor.beginTransaction();
-            successor.send(new ProducerRecord<>(topic, 0, "k", "of the successor"));
+            // Wait for the acknowledgement. If the sender thread of Kafka's producer is preempted between its checks
+            // for
+            // incomplete batches and for a pending EndTxn, it sends the commit first, which is an invalid state.
+            KafkaAccess.get(successor.send(new ProducerRecord<>(topic, 0, "k", "of the successor")));
             successor.commitTransaction();
         }
 
@@ -186,6 +189,7 @@ class KafkaTransactionsTest {
             for (int i = 0; i < 60; i++) {
                 producer.send(new ProducerRecord<>(input, i % PARTITIONS, "k", "order " + i));
             }
+            producer.flush();
             producer.commitTransaction();
         }
 

@@ -343,7 +343,7 @@ class LostMajorityTest {
                 nodes.files(1).setAside(NodeFiles.groupOf(id));
                 transactional.commitTransaction();
                 transactional.beginTransaction();
-                transactional.send(new ProducerRecord<>("orders", "lost"));
+                KafkaAccess.get(transactional.send(new ProducerRecord<>("orders", "lost")));
                 transactional.commitTransaction();
                 KafkaAccess.get(idempotent.send(new ProducerRecord<>("orders", "lost")));
                 assertThat(KafkaAccess.read(consumer, 2)).hasSize(2);
@@ -373,7 +373,7 @@ class LostMajorityTest {
                         .extracting(ConsumerRecord::value)
                         .containsExactly("a", "marker lost", "b", "c", "d");
                 successor.beginTransaction();
-                successor.send(new ProducerRecord<>("orders", "e"));
+                KafkaAccess.get(successor.send(new ProducerRecord<>("orders", "e")));
                 successor.commitTransaction();
                 assertThat(KafkaAccess.read(consumer, 1))
                         .extracting(ConsumerRecord::value)

@@ -71,7 +71,7 @@ class NearestReplicaTest {
                 get(producer.send(new ProducerRecord<>(ORDERS.topic(), "aborted")));
                 producer.abortTransaction();
                 producer.beginTransaction();
-                producer.send(new ProducerRecord<>(ORDERS.topic(), "a"));
+                get(producer.send(new ProducerRecord<>(ORDERS.topic(), "a")));
                 producer.commitTransaction();
 
                 assertThat(KafkaAccess.read(consumer, 1))

@@ -57,7 +57,7 @@ class ObserversTest {
                 KafkaAccess.get(producer.send(new ProducerRecord<>("orders", "aborted")));
                 producer.abortTransaction();
                 producer.beginTransaction();
-                producer.send(new ProducerRecord<>("orders", "committed"));
+                KafkaAccess.get(producer.send(new ProducerRecord<>("orders", "committed")));
                 producer.commitTransaction();
                 consumer.assign(List.of(partition));
                 consumer.seek(partition, 0);

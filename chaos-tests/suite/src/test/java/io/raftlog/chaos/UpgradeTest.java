@@ -103,6 +103,7 @@ class UpgradeTest {
             producer.initTransactions();
             producer.beginTransaction();
             producer.send(new ProducerRecord<>("upgraded", "k", "v"));
+            producer.flush();
             producer.commitTransaction();
         }
     }

@@ -478,6 +478,7 @@ final class ReleasedState implements AutoCloseable {
             producer.beginTransaction();
             producer.send(new ProducerRecord<>("payments", 0, null, "later"));
             producer.send(new ProducerRecord<>("payments", 1, null, "later"));
+            producer.flush();
             producer.commitTransaction();
         }
         List<String> jobs = new ArrayList<>();
