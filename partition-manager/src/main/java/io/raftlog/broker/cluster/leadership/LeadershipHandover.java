@@ -53,7 +53,7 @@ public final class LeadershipHandover {
     /**
      * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead tests whether a node is eligible for leadership
-     * @param roundTripMs the round-trip time to the other nodes
+     * @param roundTripMs the round-trip time to the nearest majority
      */
     public LeadershipHandover(
             RaftGroups groups, Duration contactTimeout, IntPredicate mayLead, LongSupplier roundTripMs) {

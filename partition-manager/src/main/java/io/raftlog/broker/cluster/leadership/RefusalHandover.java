@@ -44,7 +44,7 @@ public final class RefusalHandover {
      * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead tests whether a node may lead; any other would transfer the leadership
      *     back
-     * @param roundTripMs the round-trip time to the other nodes
+     * @param roundTripMs the round-trip time to the nearest majority
      */
     public RefusalHandover(
             BooleanSupplier unfit,

@@ -130,10 +130,11 @@ final class FailureDetector {
             long[] sortedMs = peers.values().stream()
                     .filter(other -> !other.suspected)
                     .mapToLong(other -> other.heartbeats.roundTrip().estimateMs())
+                    .filter(estimateMs -> estimateMs != RoundTrip.UNKNOWN)
                     .sorted()
                     .toArray();
-            roundTripMs = sortedMs.length == 0 ? 0 : sortedMs[sortedMs.length - 1];
-            quorumRoundTripMs = sortedMs.length == 0 ? 0 : sortedMs[(sortedMs.length - 1) / 2];
+            roundTripMs = sortedMs.length == 0 ? RoundTrip.UNKNOWN : sortedMs[sortedMs.length - 1];
+            quorumRoundTripMs = sortedMs.length == 0 ? RoundTrip.UNKNOWN : sortedMs[(sortedMs.length - 1) / 2];
         }
     }
 

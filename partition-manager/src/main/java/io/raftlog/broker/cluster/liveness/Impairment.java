@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /**
  * Detects that this node runs, but cannot do a leader's work as well as the others (a gray failure; Huang et al., HotOS 2017).
@@ -48,7 +49,11 @@ public final class Impairment {
             long quorumRoundTripMs,
             Map<Integer, NodeCondition> peers,
             int metadataLeader,
-            Duration metadataLag) {}
+            Duration metadataLag) {
+        private LongStream ofPeers(ToLongFunction<NodeCondition> value) {
+            return peers.values().stream().mapToLong(value);
+        }
+    }
 
     private final int nodeId;
     private volatile Optional<String> reason = Optional.empty();
@@ -96,31 +101,31 @@ public final class Impairment {
     }
 
     private static Optional<String> slowDisk(Observation now) {
-        return medianIfSlower(now, now.diskLatencyMs(), MIN_SLOW_DISK_MS, NodeCondition::diskLatencyMs)
+        return medianIfSlower(now.diskLatencyMs(), MIN_SLOW_DISK_MS, now.ofPeers(NodeCondition::diskLatencyMs))
                 .map(median -> "its disk is slow: a write takes " + now.diskLatencyMs() + " ms, and " + median
                         + " ms on other nodes");
     }
 
     private static Optional<String> starved(Observation now) {
-        return medianIfSlower(now, now.schedulingDelayMs(), MIN_SCHEDULING_DELAY_MS, NodeCondition::schedulingDelayMs)
+        return medianIfSlower(
+                        now.schedulingDelayMs(), MIN_SCHEDULING_DELAY_MS, now.ofPeers(NodeCondition::schedulingDelayMs))
                 .map(median -> "it lacks CPU time: its timers are " + now.schedulingDelayMs() + " ms late, and "
                         + median + " ms on other nodes");
     }
 
     /** Every write of a leader waits for this round trip, and a transaction for about ten of them. */
     private static Optional<String> slowNetwork(Observation now) {
-        return medianIfSlower(now, now.quorumRoundTripMs(), RoundTrip.MAX_MS, NodeCondition::quorumRoundTripMs)
+        LongStream measuredMs = now.ofPeers(NodeCondition::quorumRoundTripMs).filter(ms -> ms != RoundTrip.UNKNOWN);
+        return medianIfSlower(now.quorumRoundTripMs(), RoundTrip.MAX_MS, measuredMs)
                 .map(median -> "its network is slow: a round trip to a majority takes at least "
                         + now.quorumRoundTripMs() + " ms, and " + median + " ms from other nodes");
     }
 
     /** The median of the peers, if this node's value reaches {@code minMs} and exceeds several times that median. */
-    private static Optional<Long> medianIfSlower(
-            Observation now, long ownMs, long minMs, Function<NodeCondition, Long> valueMs) {
-        return now.peers().values().stream()
-                .map(valueMs)
-                .sorted()
-                .skip(now.peers().size() / 2)
+    private static Optional<Long> medianIfSlower(long ownMs, long minMs, LongStream peersMs) {
+        List<Long> sortedMs = peersMs.sorted().boxed().toList();
+        return sortedMs.stream()
+                .skip(sortedMs.size() / 2)
                 .findFirst()
                 .filter(median -> ownMs >= minMs && ownMs > SLOWDOWN_FACTOR * median);
     }

@@ -5,7 +5,7 @@ import java.util.Arrays;
 
 /**
  * Estimates the round-trip time to one node as the minimum of the latest pings. The minimum measures the distance, and
- * ignores queues and pauses, which must not slow down a failover. The estimate is 0 until the window is full.
+ * ignores queues and pauses, which must not slow down a failover.
  *
  * <p>This class performs no I/O and reads no clock. Not thread-safe.
  */
@@ -17,6 +17,9 @@ final class RoundTrip {
 
     /** No two data centres are farther apart, so a longer time indicates a fault. */
     static final long MAX_MS = 500;
+
+    /** The estimate until the window is full. It adds nothing to a timeout, but does not show that the node is near. */
+    static final long UNKNOWN = 0;
 
     private static final int WINDOW = 3;
 
@@ -35,7 +38,7 @@ final class RoundTrip {
     }
 
     void onResponse(long elapsedMs) {
-        samplesMs[next] = Math.min(elapsedMs, MAX_MS);
+        samplesMs[next] = Math.max(1, Math.min(elapsedMs, MAX_MS));
         next = (next + 1) % WINDOW;
         estimateMs = Arrays.stream(samplesMs).min().orElseThrow();
     }

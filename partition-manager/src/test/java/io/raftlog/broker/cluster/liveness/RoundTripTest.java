@@ -67,6 +67,18 @@ class RoundTripTest {
         assertThat(detector.quorumRoundTripMs()).isEqualTo(RoundTrip.MAX_MS);
     }
 
+    @Test
+    void aPeerThatWasNotMeasuredDoesNotCountAsNear() {
+        detector.onPingResponse(OTHER, 900);
+        assertThat(detector.quorumRoundTripMs()).isEqualTo(RoundTrip.UNKNOWN);
+
+        distance(OTHER, 900);
+        assertThat(detector.quorumRoundTripMs()).isEqualTo(RoundTrip.MAX_MS);
+
+        distance(LEADER, 0);
+        assertThat(detector.quorumRoundTripMs()).isOne();
+    }
+
     @ParameterizedTest
     @CsvSource({"0,SUSPECTED", "100,HEARD"})
     void aDistantNodeGetsTimeToReconnect(long roundTripMs, PeerHealth.State state) {
@@ -79,7 +91,7 @@ class RoundTripTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0,150,1", "200,350,0"})
+    @CsvSource({"1,151,1", "200,350,0"})
     void aCandidateWaitsLongerForDistantVoters(long roundTripMs, long preVoteTimeoutMs, int retries) {
         distance(OTHER, roundTripMs);
         detector.refused(LEADER, "nothing listens", 0);
