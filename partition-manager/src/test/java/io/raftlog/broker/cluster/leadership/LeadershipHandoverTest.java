@@ -61,6 +61,16 @@ class LeadershipHandoverTest {
     }
 
     @Test
+    void aTransferOverASlowLinkGetsMoreTime() throws Exception {
+        groups.lead(new UUID(1, 1), 5, follower(2, 0, 10));
+        groups.transferTime = Duration.ofSeconds(3);
+        var distant = new LeadershipHandover(groups, Duration.ofSeconds(1), node -> true, () -> 500);
+
+        assertThat(handover.handOver(groups::open, Duration.ofMinutes(1))).isZero();
+        assertThat(distant.handOver(groups::open, Duration.ofMinutes(1))).isOne();
+    }
+
+    @Test
     void aZeroTimeoutStartsNoTransfer() throws Exception {
         groups.lead(new UUID(1, 1), 5, follower(2, 0, 10));
 

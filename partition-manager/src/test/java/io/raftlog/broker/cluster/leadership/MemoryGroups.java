@@ -47,6 +47,8 @@ public final class MemoryGroups implements RaftGroups {
     final Set<Integer> damagedNodes = new HashSet<>();
     final Map<UUID, Integer> formerLeaders = new HashMap<>();
     boolean transfersSucceed = true;
+    /** A transfer with a shorter timeout fails. */
+    Duration transferTime = Duration.ZERO;
 
     /** The groups whose transfers fail even if {@link #transfersSucceed}. */
     final Set<UUID> refusingTransfers = new HashSet<>();
@@ -135,7 +137,8 @@ public final class MemoryGroups implements RaftGroups {
     @Override
     public CompletableFuture<Boolean> transferLeadership(UUID groupId, int toNodeId, Duration timeout) {
         transfers.add(new Transfer(groupId, toNodeId));
-        boolean succeeds = transfersSucceed && !refusingTransfers.contains(groupId);
+        boolean succeeds =
+                transfersSucceed && !refusingTransfers.contains(groupId) && timeout.compareTo(transferTime) >= 0;
         if (succeeds) {
             statuses.put(groupId, following(toNodeId));
         }
