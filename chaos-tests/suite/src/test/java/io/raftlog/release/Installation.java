@@ -23,6 +23,9 @@ import java.util.concurrent.TimeUnit;
 final class Installation implements AutoCloseable {
     private static final long TIMEOUT_MINUTES = 5;
 
+    /** The heap of a machine with 2 GiB. */
+    private static final String HEAP = "-Xms512m -Xmx512m";
+
     private final String launcher;
     private final Path folder;
     private final List<Process> started = new ArrayList<>();
@@ -50,23 +53,32 @@ final class Installation implements AutoCloseable {
         return keys;
     }
 
-    /** Starts a node, and does not wait for it. Its data and logs are in the directory {@code name}. */
+    /**
+     * Starts a node, and does not wait for it. Its data and logs are in the directory {@code name}. The GC log has the CPU time of each
+     * pause, which tells a long collection from CPU starvation.
+     */
     Process startNode(String name, Map<String, String> settings) throws IOException {
         Path config = Files.createDirectories(folder.resolve(name)).resolve("node.properties");
         List<String> lines = new ArrayList<>(List.of("data.dir=" + config.resolveSibling("data")));
         settings.forEach((key, value) -> lines.add(key + "=" + value));
         Files.write(config, lines);
-        return start(name, "server start --config " + config);
+        // In a virtual machine, the page faults of an untouched heap can double the CPU time of the first collections.
+        String javaOptions = HEAP + " -XX:+AlwaysPreTouch -Xlog:gc,gc+cpu:file=" + name + "/gc.log:utctime";
+        return start(name, "server start --config " + config, javaOptions);
     }
 
-    /** Starts a command with the heap of a machine with 2 GiB. Its output goes to {@code name.txt}. */
+    /** Starts a command. Its output goes to {@code name.txt}. */
     Process start(String name, String arguments) throws IOException {
+        return start(name, arguments, HEAP);
+    }
+
+    private Process start(String name, String arguments, String javaOptions) throws IOException {
         ProcessBuilder builder = new ProcessBuilder("sh", "-c", "exec " + launcher + " " + arguments)
                 .directory(folder.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(output(name).toFile()));
         builder.environment().keySet().removeIf(variable -> variable.startsWith("RAFTLOG_"));
-        builder.environment().put("RAFTLOG_JAVA_OPTS", "-Xms512m -Xmx512m");
+        builder.environment().put("RAFTLOG_JAVA_OPTS", javaOptions);
         Process process = builder.start();
         started.add(process);
         return process;

@@ -82,14 +82,16 @@ final class SoakLoad implements AutoCloseable {
         }
     }
 
-    void start() {
-        startEvents();
-        startPrices();
-        startPayments();
-        startJobs();
-        every(4_000, "short-lived producers", writers, this::visit);
-        every(8_000, "short-lived groups", writers, this::report);
-        every(40_000, "short-lived topics", writers, this::experiment);
+    /** Each element starts a workload and returns. A workload may need the records of an earlier one. */
+    List<Runnable> workloads() {
+        return List.of(
+                this::startEvents,
+                this::startPrices,
+                this::startPayments,
+                this::startJobs,
+                () -> every(4_000, "short-lived producers", writers, this::visit),
+                () -> every(8_000, "short-lived groups", writers, this::report),
+                () -> every(40_000, "short-lived topics", writers, this::experiment));
     }
 
     /** 200 records of 1 KB a second, numbered in each partition. */

@@ -44,6 +44,16 @@ class SoakTest {
     private static final Duration DURATION = Duration.ofMinutes(Long.getLong("raftlog.soak.minutes", 45));
     private static final int SAMPLES = 30;
 
+    /** The time between the starts of two workloads. Started at once, they saturate two cores until the JIT compilers have caught up. */
+    private static final Duration RAMP_UP_STEP = Duration.ofSeconds(15);
+
+    /**
+     * Gives a process its own session, and so its own share of the CPUs (sched(7), "autogroup"). Otherwise the two GC threads of a node
+     * compete with every thread of the clients and the other nodes, and a collection of 40 ms can pause the node for 300 ms. The
+     * parent-death signal replaces the SIGINT of the terminal, which another session does not receive.
+     */
+    private static final String IN_OWN_SESSION = "setpriv --pdeathsig KILL setsid ";
+
     /** A restart would hide growth, so it comes long before the samples that are compared. */
     private static final int SAMPLES_BEFORE_RESTART = 3;
 
@@ -81,7 +91,7 @@ class SoakTest {
     private final Map<String, Process> processes = new LinkedHashMap<>();
     private final Map<Series, List<Long>> samples = new LinkedHashMap<>();
     private final List<Histogram> histograms = new ArrayList<>();
-    private Installation raftlog = new Installation(Shell.built(), folder);
+    private Installation raftlog = new Installation(IN_OWN_SESSION + Shell.built(), folder);
 
     @AfterEach
     void stop() {
@@ -97,11 +107,14 @@ class SoakTest {
         try (var load = new SoakLoad(kafkaLogin(), sdkLogin())) {
             String source = " --from " + address("node1", "kafka.listen") + "," + address("node2", "kafka.listen")
                     + " --from-config shop.properties --topic " + SoakLoad.MIRRORED_TOPICS + on("standby");
+            Instant healthySince = Instant.now();
             processes.put("mirror", raftlog.start("mirror", "mirror --apply" + source));
-            load.start();
+            for (Runnable workload : load.workloads()) {
+                runUntil(Instant.now().plus(RAMP_UP_STEP));
+                workload.run();
+            }
 
             Instant start = Instant.now();
-            Instant healthySince = start;
             for (int sample = 1; sample <= SAMPLES; sample++) {
                 runUntil(start.plus(DURATION.multipliedBy(sample).dividedBy(SAMPLES)));
                 sample(Duration.between(start, Instant.now()));
@@ -134,7 +147,7 @@ class SoakTest {
         if (archive != null) {
             Path home = Files.createDirectory(folder.resolve("raftlog"));
             SystemTool.run("tar", "-xzf", archive, "-C", home.toString(), "--strip-components=1");
-            raftlog = new Installation("'" + home.resolve("bin/raftlog") + "'", folder);
+            raftlog = new Installation(IN_OWN_SESSION + "'" + home.resolve("bin/raftlog") + "'", folder);
         }
     }
 
