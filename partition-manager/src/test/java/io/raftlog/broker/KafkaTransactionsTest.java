@@ -135,8 +135,7 @@ class KafkaTransactionsTest {
                     .isInstanceOfAny(ProducerFencedException.class, InvalidProducerEpochException.class);
             successor.beginTransaction();
             // Wait for the acknowledgement. If the sender thread of Kafka's producer is preempted between its checks
-            // for
-            // incomplete batches and for a pending EndTxn, it sends the commit first, which is an invalid state.
+            // for incomplete batches and for a pending EndTxn, it sends the commit first, which is an invalid state.
             KafkaAccess.get(successor.send(new ProducerRecord<>(topic, 0, "k", "of the successor")));
             successor.commitTransaction();
         }

@@ -209,8 +209,7 @@ public final class NodeKeys {
         CertificateIdentity claimed = CertificateIdentity.claimedBy(chain.get(0));
         if (claimed instanceof CertificateIdentity.Node peer) {
             // Without the cluster's file, a node has no other key for its health checks and commands. This grants
-            // nothing
-            // new, because the same key can change all data through the Raft port.
+            // nothing new, because the same key can change all data through the Raft port.
             return files.authority().isEmpty()
                             && peer.clusterId().equals(node.clusterId())
                             && trust(chain).holds()

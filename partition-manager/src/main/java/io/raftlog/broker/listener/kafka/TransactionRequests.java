@@ -144,8 +144,7 @@ final class TransactionRequests {
         denied.values().removeIf(error -> error == Errors.NONE);
         if (!denied.isEmpty() || partitions.contains(Optional.<PartitionId>empty())) {
             // A partition is denied or unknown. As in Kafka, none of the partitions is added to the transaction, and
-            // the
-            // response lists each partition once, even if the request repeats it.
+            // the response lists each partition once, even if the request repeats it.
             request.v3AndBelowTopics()
                     .forEach(topic -> topic.setPartitions(
                             topic.partitions().stream().distinct().toList()));

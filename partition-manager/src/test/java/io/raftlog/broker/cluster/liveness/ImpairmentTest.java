@@ -21,8 +21,8 @@ class ImpairmentTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"500, 1, true", "500, 100, true", "500, 200, false", "500, 500, false", "300, 1, false", "500, 0, false"
-    })
+    @CsvSource({"500, 1, true", "500, 100, true"})
+    @CsvSource({"500, 200, false", "500, 500, false", "300, 1, false", "500, 0, false"})
     void aNetworkIsSlowOnlyBeyondAnyDistanceAndBesideFasterOnes(long ownMs, long peersMs, boolean impaired) {
         var peer = new NodeCondition(false, 1, 0, peersMs, false, Set.of(), Set.of());
 
