@@ -1,6 +1,7 @@
 package io.raftlog.client.fake;
 
 import com.google.protobuf.Message;
+import io.grpc.Status;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.internal.RoutedClient;
@@ -286,6 +287,7 @@ public final class FakeCluster implements AutoCloseable {
                 partition.wait(5);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
+                throw Status.CANCELLED.asRuntimeException();
             }
         }
     }
