@@ -153,7 +153,7 @@ class ArbitraryCommandsProperties {
         assertRefused(many, 1, "too many changes");
 
         Command newer = Commands.barrier().toBuilder()
-                .setFormat(Format.METADATA_COMMAND.at(2))
+                .setFormat(Format.METADATA_COMMAND.at(1) + 1)
                 .build();
         assertThatThrownBy(() -> ForwardedCommands.validate(newer, 1, MetadataImage.EMPTY))
                 .hasMessageContaining("higher cluster level");

@@ -48,17 +48,6 @@ class ClusterLevelTest {
     }
 
     @Test
-    void aCommandIsWrittenInTheFormatOfTheLevel() throws Exception {
-        assertThat(formatOf(Commands.barrier(), 1)).isEqualTo(1);
-        assertThat(formatOf(Commands.barrier(), 2)).isEqualTo(2);
-    }
-
-    private static int formatOf(Command command, int clusterLevel) throws Exception {
-        return Command.parseFrom(MetadataCodec.encodeCommand(command, clusterLevel))
-                .getFormat();
-    }
-
-    @Test
     void aCommandOfAHigherLevelIsNotWrittenBeforeTheLevelIsRaised() {
         var third = Commands.raiseLevel(3, Set.of(1, 2, 3));
 

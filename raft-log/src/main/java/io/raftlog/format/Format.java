@@ -20,7 +20,7 @@ public enum Format {
     PARTITION_CHECKPOINT(1);
 
     /** The number of cluster levels. */
-    private static final int LEVELS = 1;
+    private static final int LEVELS = 2;
 
     /** The highest level that this build can read and write. Upgrade tests override it. */
     public static final int NEWEST_LEVEL = Integer.getInteger("raftlog.test.newest.level", LEVELS);
