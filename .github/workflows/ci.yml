@@ -19,14 +19,28 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          # The upgrade test builds the last release from the history.
+          fetch-depth: 0
       - uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
         with:
           distribution: temurin
           java-version: 17
           cache: maven
-      # As root, and with strace: or the tests with real disks, cables and clocks would be skipped.
-      - run: sudo apt-get update && sudo apt-get install -y strace
+      # Root installs packages, and the tests with real disks and cables need it.
       - run: sudo env "PATH=$PATH" "HOME=$HOME" "JAVA_HOME=$JAVA_HOME" .ci/run
+
+  newest-jdk:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+      - uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
+        with:
+          distribution: temurin
+          java-version: 25
+          cache: maven
+      - run: mvn -B -ntp verify
 
   outside:
     runs-on: ubuntu-latest

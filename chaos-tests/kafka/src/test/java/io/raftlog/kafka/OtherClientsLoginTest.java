@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Kafka clients of four languages log in with each mechanism that they have, and write. The mechanism {@code SSL} is a
- * client certificate. This module's {@code install-clients.sh} installs the clients; a missing one fails its tests.
+ * client certificate. {@code .ci/install} installs the clients; a missing one fails its tests.
  */
 @LongRunning("a process for each client and mechanism")
 class OtherClientsLoginTest {

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests Kafka clients for other languages than Java. This module's {@code install-clients.sh} installs them. A test is
- * skipped if its client is not installed.
+ * Tests Kafka clients for other languages than Java. {@code .ci/install} installs them. A test is skipped if its
+ * client is not installed.
  */
 @Slow("clients that join groups, one after the other")
 @RaftlogCluster(nodes = 4)
@@ -150,14 +150,13 @@ class OtherLanguagesTest {
         try {
             process = start(ProcessBuilder.Redirect.PIPE, command);
         } catch (IOException e) {
-            assumeTrue(false, "not installed: " + e.getMessage() + "; see chaos-tests/kafka/install-clients.sh");
+            assumeTrue(false, "not installed: " + e.getMessage() + "; see .ci/install");
             return;
         }
         String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assumeTrue(
                 process.waitFor() == 0,
-                "not installed: \"" + what + "\" printed " + printed.strip()
-                        + "; see chaos-tests/kafka/install-clients.sh");
+                "not installed: \"" + what + "\" printed " + printed.strip() + "; see .ci/install");
     }
 
     private String run(String... command) throws Exception {

@@ -12,7 +12,7 @@ import java.util.List;
 
 /** Starts the programs in {@code chaos-tests/programs}. A program that is not built or installed fails the test. */
 final class Programs {
-    static final String INSTALL_ADVICE = "chaos-tests/programs/install.sh installs PostgreSQL, Go and Sarama";
+    static final String INSTALL_ADVICE = ".ci/install programs installs PostgreSQL, Go and Sarama";
 
     private static final Path FOLDER =
             Path.of("..", "programs").toAbsolutePath().normalize();

@@ -51,7 +51,7 @@ final class Browser implements AutoCloseable {
         Optional<File> chromedriver = onPath("chromedriver");
         assumeTrue(
                 chromium.isPresent() && chromedriver.isPresent(),
-                "chromium and chromedriver are not both on the PATH: run chaos-tests/kafka/install-clients.sh");
+                "chromium and chromedriver are not both on the PATH: run .ci/install");
         var logs = new LoggingPreferences();
         logs.enable(LogType.BROWSER, Level.SEVERE);
         var options = new ChromeOptions()

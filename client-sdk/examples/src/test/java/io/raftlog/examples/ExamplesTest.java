@@ -293,9 +293,7 @@ class ExamplesTest {
     private static void writesAndReads(String library, String... command) throws Exception {
         var found =
                 Program.withLibraries("sh", "-c", library + " >/dev/null 2>&1").start();
-        assumeTrue(
-                found.waitFor() == 0,
-                () -> "this fails here: " + library + "; see chaos-tests/kafka/install-clients.sh");
+        assumeTrue(found.waitFor() == 0, () -> "this fails here: " + library + "; see .ci/install");
 
         try (var program = Program.of(command)) {
             program.awaitLine("ann saw /home");

@@ -37,7 +37,7 @@ final class Program implements AutoCloseable {
         return new Program(withLibraries(command).redirectErrorStream(true).start());
     }
 
-    /** Sets {@code NODE_PATH} to the libraries that {@code chaos-tests/kafka/install-clients.sh} has installed. */
+    /** Sets {@code NODE_PATH} to the libraries that {@code .ci/install} has installed. */
     static ProcessBuilder withLibraries(String... command) {
         var builder = new ProcessBuilder(command);
         var modules = Path.of("../../chaos-tests/kafka/target/npm/node_modules").toAbsolutePath();
