@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka Streams with {@code group.protocol=streams} (KIP-1071), where the coordinator assigns tasks and creates topics. */
-@LongRunning("a Streams application; StreamsGroupsTest runs in CI")
+@LongRunning("a second Streams application; KafkaStreamsTest and StreamsGroupsTest run in CI")
 @RaftlogCluster(nodes = 4)
 class KafkaStreamsGroupTest {
     private static final String APPLICATION = "words";

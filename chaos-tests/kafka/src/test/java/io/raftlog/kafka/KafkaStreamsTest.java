@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka Streams processes each input record exactly once. */
-@LongRunning("a Streams application that is killed and restarted")
+@Slow("a Streams application that is killed and restarted")
 @RaftlogCluster(nodes = 4)
 class KafkaStreamsTest {
     private static final List<String> REGIONS = List.of("north", "south", "west");
@@ -66,6 +67,7 @@ class KafkaStreamsTest {
     }
 
     /** The application is killed on Kafka with a transaction open, and starts on raftlog without its local state. */
+    @LongRunning("a Kafka broker, a promotion, and two starts of the application")
     @Test
     void anApplicationMovesFromKafkaWithItsState(ClusterControl cluster, @TempDir Path folder) throws Exception {
         var raftlog = new KafkaClients(cluster.kafkaServers());
@@ -118,6 +120,7 @@ class KafkaStreamsTest {
         producer.flush();
     }
 
+    @LongRunning("a second Streams application, with less than the one that CI runs")
     @Test
     void theDocumentedExampleCountsVisits(ClusterControl cluster, @TempDir Path state) throws Exception {
         String source = Files.readString(Path.of("src/test/java/io/raftlog/kafka/PageExample.java"));

@@ -144,6 +144,7 @@ class QueueTest {
     }
 
     /** The worker releases all that a poll returned with a poison job, which is what its crash would do. */
+    @LongRunning("hundreds of deliveries in each mode; MemberReservationsProperties runs in CI")
     @ParameterizedTest
     @ValueSource(strings = {"batch_optimized", "record_limit"})
     void poisonJobsInThePartitionsOfSeveralNodesTakeNoOtherJobWithThem(String mode) throws Exception {

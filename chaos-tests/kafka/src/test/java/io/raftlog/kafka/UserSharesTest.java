@@ -87,6 +87,7 @@ class UserSharesTest {
         shop.deleteConsumerGroups(groups).all().get();
     }
 
+    @LongRunning("fills a budget of a real node; GroupSharesTest runs in CI")
     @Test
     void aFloodOfGroupsLeavesRoomForOthersAndItsUserIsNamed(io.raftlog.client.admin.Admin admin, ClusterControl cluster)
             throws Exception {
@@ -114,6 +115,7 @@ class UserSharesTest {
         commit(shop, "shop", 0).get();
     }
 
+    @LongRunning("fills a budget of a real node; TransactionExpirationTest runs in CI")
     @Test
     void aFloodOfTransactionalIdsEvictsOnlyItsOwn() throws Exception {
         shop.fenceProducers(List.of("shop")).all().get();

@@ -135,6 +135,7 @@ class HostileNodeTest {
                 .containsExactly(Errors.INVALID_REGULAR_EXPRESSION);
     }
 
+    @LongRunning("requests with millions of entries; RequestParserTest checks the limits in CI")
     @Test
     void millionsOfEntriesCloseTheConnection() throws IOException {
         assertThat(node().endure(Attack.HUGE_LISTS)).isEmpty();
@@ -162,6 +163,7 @@ class HostileNodeTest {
                 .containsOnly(ApiKeys.PRODUCE, ApiKeys.METADATA, ApiKeys.DELETE_GROUPS, ApiKeys.DELETE_TOPICS);
     }
 
+    @LongRunning("CI has tests of these inputs without a node process")
     @Test
     void batchesThatExpandAThousandfoldAreStoredAndSearched() throws IOException {
         List<AbstractResponse> responses = node().endure(Attack.DECOMPRESSION_BOMBS);

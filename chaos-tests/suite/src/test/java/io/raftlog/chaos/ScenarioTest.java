@@ -63,6 +63,7 @@ class ScenarioTest {
 
     private WorkloadPlan usual = WorkloadPlan.of("scenario", SEED);
 
+    @LongRunning("about a minute; CI kills a leader, and has a pause that overlaps a cut")
     @Test
     void leadersAreKilledThenPausedThenCutOff() throws Exception {
         assertValid(fault(FaultKind.KILL, 1), fault(FaultKind.PAUSE, 5), fault(FaultKind.CUT, 6));
@@ -93,7 +94,6 @@ class ScenarioTest {
         assertValid(fault(FaultKind.STARVE, FaultTarget.METADATA_LEADER, 35), fault(FaultKind.KILL, 2));
     }
 
-    @LongRunning("about a minute")
     @Test
     void aPausedLeaderIsCutOffWhenItResumes() throws Exception {
         var cut = new Overlap(FaultKind.CUT, Duration.ofSeconds(2), Duration.ofSeconds(2), true, SEED);

@@ -50,6 +50,7 @@ class ExamplesTest {
     private static final Serde<JsonNode> JSON = Json.serde(JsonNode.class);
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
+    @LongRunning("several workers and a failover; QueueTest has these faults in CI")
     @Test
     void everyJobButThePoisonIsDoneAlthoughAWorkerAndANodeAreKilled(ClusterControl cluster, RaftlogClient client)
             throws Exception {
@@ -69,6 +70,7 @@ class ExamplesTest {
         }
     }
 
+    @LongRunning("several services and a failover; ScenarioTest checks transactions in CI")
     @Test
     void everyOrderIsReservedOnceAlthoughInventoryCrashes(ClusterControl cluster, RaftlogClient client)
             throws Exception {

@@ -44,9 +44,12 @@ class KafkaComparisonProperties {
         }
     }
 
-    /** Shrinking is off, because a smaller seed does not give a simpler run. */
+    /**
+     * Shrinking is off, because a smaller seed does not give a simpler run. The tries are few, because the next test
+     * compares every version of every request, and {@link KafkaSearchTest} tries further seeds.
+     */
     @Property(
-            tries = 400,
+            tries = 100,
             seed = "30",
             shrinking = ShrinkingMode.OFF,
             edgeCases = EdgeCasesMode.NONE,

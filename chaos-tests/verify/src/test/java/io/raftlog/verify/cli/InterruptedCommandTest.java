@@ -67,6 +67,7 @@ class InterruptedCommandTest {
     }
 
     /** With {@code --faults all}, the nodes also get loop devices and network namespaces, if the host supports them. */
+    @LongRunning("repeats the next test at a later stage of the verification")
     @Test
     void aVerificationWhoseNodesAreStarting() throws Exception {
         Process verify = start("verify", "--faults", "all");

@@ -13,7 +13,7 @@ import io.raftlog.client.RecordMetadata;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.fault.net.NodeCables;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three nodes run in separate network namespaces, and one is unreachable, as after a power cut: connections to it are
  * neither accepted nor refused. This cannot be simulated on the loopback interface.
  */
-@Slow("three nodes in network namespaces, which need root")
+@LongRunning("three nodes in network namespaces; SilentNodesTest has powered-off machines in CI")
 @Timeout(value = 4, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class MachineOffTest {
     private static final int FIRST_PORT = TestPorts.nextCluster();
