@@ -805,6 +805,8 @@
                 <configuration>
                   <skipTests>${skip.random.seeds}</skipTests>
                   <groups>!long</groups>
+                  <!-- A class may run in both executions, and would overwrite its first report. -->
+                  <reportNameSuffix>random-seeds</reportNameSuffix>
                   <includes combine.self="override">
                     <include>**/*Properties.java</include>
                   </includes>

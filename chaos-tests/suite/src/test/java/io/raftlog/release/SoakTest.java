@@ -41,7 +41,9 @@ import org.junit.jupiter.api.Test;
  */
 @LongRunning("a soak test")
 class SoakTest {
-    private static final Duration DURATION = Duration.ofMinutes(Long.getLong("raftlog.soak.minutes", 45));
+    /** The samples of the second half are compared, so the default is twice {@link #EXPIRY}. */
+    private static final Duration DURATION = Duration.ofMinutes(Long.getLong("raftlog.soak.minutes", 20));
+
     private static final int SAMPLES = 30;
 
     /** The time between the starts of two workloads. Started at once, they saturate two cores until the JIT compilers have caught up. */

@@ -7,8 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a test that runs only with {@code mvn -P long verify}, and not in CI. Use it for tests that take minutes, use
- * random seeds, or need large programs. Takes precedence over {@link Slow}.
+ * Marks a test that runs only with {@code mvn -P long verify} and in one shard of {@code .ci/shard}, and not in CI. Use
+ * it for tests that take minutes, use random seeds, or need large programs. Takes precedence over {@link Slow}.
  *
  * <p>Applies to classes and methods, in both JUnit and jqwik.
  */

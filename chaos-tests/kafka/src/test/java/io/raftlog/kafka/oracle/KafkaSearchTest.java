@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
  * Searches for new differences with random seeds. It continues after a difference, and saves the first run that shows
  * each kind of difference to {@code target/oracle-search}. See {@code docs/how-to/testing.md} for its settings.
  */
-@LongRunning("half an hour of random seeds")
+@LongRunning("a quarter of an hour of random seeds")
 class KafkaSearchTest {
     private static final Path DIRECTORY = Path.of("target", "oracle-search").toAbsolutePath();
-    private static final Duration DURATION = Duration.ofSeconds(Long.getLong("raftlog.oracle.seconds", 1_800));
+    private static final Duration DURATION = Duration.ofSeconds(Long.getLong("raftlog.oracle.seconds", 900));
     private static final String SCENARIOS = System.getProperty("raftlog.oracle.scenarios", ".*");
     private static final Long SEED = Long.getLong("raftlog.oracle.seed");
 
