@@ -124,7 +124,7 @@ final class AcceptedConfigs {
                 .define(
                         TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
                         INT,
-                        majority(3),
+                        TopicRules.majority(3),
                         atLeast(1),
                         Importance.LOW,
                         "Regardless of this setting, a record is acknowledged once it is on disk on a majority of"
@@ -152,26 +152,5 @@ final class AcceptedConfigs {
                         .allMatch(replica -> REPLICA.matcher(replica.toString()).matches())) {
             throw new ConfigException(key, value, "must be * or a list of PARTITION:NODE");
         }
-    }
-
-    static int majority(int replicationFactor) {
-        return replicationFactor / 2 + 1;
-    }
-
-    /**
-     * Refuses a {@code min.insync.replicas} above the quorum size, because records are acknowledged without waiting for
-     * the other replicas. As in Kafka, a value above the replication factor means all replicas.
-     */
-    static Optional<Refusal> checkInSync(Map<String, String> configs, int replicationFactor) {
-        String set = configs.get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);
-        int majority = majority(replicationFactor);
-        return set == null || Math.min(Integer.parseInt(set.trim()), replicationFactor) <= majority
-                ? Optional.empty()
-                : Optional.of(new Refusal(
-                        ErrorCode.INVALID_CONFIG,
-                        TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG + " " + set + " cannot be guaranteed: a record is"
-                                + " acknowledged once it is on disk on " + majority + " of " + replicationFactor
-                                + " replicas",
-                        "set it to at most " + majority + ", or use a higher replication factor"));
     }
 }

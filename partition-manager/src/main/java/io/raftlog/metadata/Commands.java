@@ -32,8 +32,11 @@ import io.raftlog.metadata.v1.StartMoves;
 import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -62,6 +65,16 @@ public final class Commands {
                         : command.getRaiseLevel().getLevel() - 1;
             default -> 1;
         };
+    }
+
+    /** Returns a refusal if a change needs a higher cluster level than the current one. */
+    public static Optional<Refusal> checkLevel(int minLevel, int level) {
+        return minLevel <= level
+                ? Optional.empty()
+                : Optional.of(new Refusal(
+                        ErrorCode.LEVEL_TOO_LOW,
+                        "this needs cluster level " + minLevel + ", the cluster is at " + level,
+                        "see which nodes to upgrade: raftlog cluster upgrade"));
     }
 
     public static Command registerNode(RegisteredNode node, int newestLevel) {
@@ -144,7 +157,7 @@ public final class Commands {
                 .build();
     }
 
-    private static List<AssignedNodes> assignedNodes(List<List<Integer>> assignments) {
+    static List<AssignedNodes> assignedNodes(List<List<Integer>> assignments) {
         return assignments.stream()
                 .map(nodes -> AssignedNodes.newBuilder().addAllNodeIds(nodes).build())
                 .toList();
@@ -187,6 +200,17 @@ public final class Commands {
 
     public static Command barrier() {
         return Command.newBuilder().setBarrier(Barrier.getDefaultInstance()).build();
+    }
+
+    /**
+     * A barrier at which every node takes a digest of its metadata.
+     *
+     * @param id random, and not 0
+     */
+    public static Command digestMarker(long id) {
+        return Command.newBuilder()
+                .setBarrier(Barrier.newBuilder().setDigestId(id))
+                .build();
     }
 
     public static Command raiseLevel(int level, Set<Integer> ableNodes) {

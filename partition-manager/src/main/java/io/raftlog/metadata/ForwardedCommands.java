@@ -7,6 +7,7 @@ import io.raftlog.metadata.v1.ChangeTransactions;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.Racks;
+import java.util.Map;
 
 /**
  * Decides whether the leader of the metadata group appends a command that another node has forwarded. A decoded command
@@ -39,6 +40,10 @@ public final class ForwardedCommands {
                 validate(MetadataCodec.fromProto(command.getRegisterNode()), nodeId);
                 Racks.requireValid(command.getRegisterNode().getPreviousRack());
             }
+            case CREATE_TOPIC -> validate(command, command.getCreateTopic().getConfigsMap());
+            case ALTER_TOPIC -> validate(command, command.getAlterTopic().getSetConfigsMap());
+            case ALTER_TOPIC_DEFAULTS ->
+                validate(command, command.getAlterTopicDefaults().getSetConfigsMap());
             case MEMBERSHIP -> validate(command.getMembership(), nodeId);
             case CHANGE_TRANSACTIONS -> validate(command.getChangeTransactions());
             case ACCESS ->
@@ -57,6 +62,13 @@ public final class ForwardedCommands {
                 // A new cluster's level is raised before any node has registered. Several founding nodes may try; only
                 // the first attempt has an effect.
                 || (command.hasRaiseLevel() && command.getRaiseLevel().getAbleNodesCount() == 0);
+    }
+
+    /** Replicas store the settings of a decided command unchecked, and could not open a partition with invalid ones. */
+    private static void validate(Command command, Map<String, String> settings) {
+        if (command.hasValidated()) {
+            TopicConfigs.check(settings, 1).ifPresent(refusal -> require(false, refusal.message()));
+        }
     }
 
     private static void validate(RegisteredNode node, int nodeId) {

@@ -119,7 +119,7 @@ final class MembershipRules {
         int count = move.getTargetCount();
         if (move.getSetsReplicationFactor()) {
             return TopicRules.checkReplicationFactor(count, draft.nodes().size())
-                    .or(() -> AcceptedConfigs.checkInSync(topic.configs(), count));
+                    .or(() -> TopicRules.checkInSync(topic.configs(), count));
         }
         int current = draft.replicas(partition).size();
         return count == current
@@ -149,7 +149,7 @@ final class MembershipRules {
                             .filter(step -> step.adds(nodeId) && !step.isRebuild())
                             .count();
             if (replicas > node.capacity()) {
-                return Optional.of(ReplicaPlacement.refusal(node, replicas));
+                return Optional.of(node.overCapacity(replicas));
             }
         }
         return Optional.empty();

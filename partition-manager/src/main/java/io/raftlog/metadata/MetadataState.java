@@ -12,6 +12,7 @@ import io.raftlog.metadata.v1.RaiseLevel;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.raft.EntryPosition;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,7 +21,8 @@ import java.util.UUID;
 
 /**
  * The metadata of a cluster, the log of its consumer groups, and its transactions. The class uses no files, clock or
- * randomness, so all replicas that apply the same commands have equal state.
+ * randomness, so all replicas that apply the same commands have equal state. That must also hold for replicas of different
+ * versions, so the rules of a released cluster level never change: see CONTRIBUTING.md.
  *
  * <p>Confined to the apply thread of the metadata group.
  */
@@ -81,6 +83,11 @@ public final class MetadataState {
         return senders.all();
     }
 
+    /** Copies references only. The result does not change with later commands. */
+    MetadataSnapshot snapshot(EntryPosition applied) {
+        return new MetadataSnapshot(applied, image, groupLog(), transactions.all(), senders.all());
+    }
+
     /** Applies a command. A refused command changes nothing. */
     public MetadataReply apply(Command command) {
         Decision decision = decide(command);
@@ -91,9 +98,7 @@ public final class MetadataState {
     private Decision decide(Command command) {
         return switch (command.getCommandCase()) {
             case REGISTER_NODE -> new RegistrationRules(draft()).register(command.getRegisterNode());
-            case CREATE_TOPIC -> new TopicDecisions(draft()).create(command.getCreateTopic());
-            case ALTER_TOPIC -> new TopicDecisions(draft()).alter(command.getAlterTopic());
-            case ALTER_TOPIC_DEFAULTS -> new TopicDecisions(draft()).alterDefaults(command.getAlterTopicDefaults());
+            case CREATE_TOPIC, ALTER_TOPIC, ALTER_TOPIC_DEFAULTS -> TopicDecisions.apply(draft(), command);
             case DELETE_TOPIC ->
                 deleteTopic(ByteStrings.uuid(command.getDeleteTopic().getTopicId()));
             case ALTER_GROUP_CONFIGS -> alterGroupConfigs(command.getAlterGroupConfigs());
@@ -120,7 +125,7 @@ public final class MetadataState {
     }
 
     private Decision deleteTopic(UUID topicId) {
-        Decision decision = new TopicDecisions(draft()).delete(topicId);
+        Decision decision = TopicDecisions.delete(draft(), topicId);
         if (decision.next().topic(topicId).isEmpty()) {
             transactions.topicDeleted(topicId);
         }

@@ -33,6 +33,16 @@ public record RegisteredNode(
         return maxReplicas == 0 ? ASSUMED_MAX_REPLICAS : maxReplicas;
     }
 
+    /** The refusal of a change after which this node would hold that many replicas. */
+    Refusal overCapacity(int replicas) {
+        return new Refusal(
+                ErrorCode.LIMIT_EXCEEDED,
+                "node " + nodeId + " would hold " + replicas + " replicas, more than " + capacity()
+                        + ": its process may have no more than "
+                        + (replicaLimit.isEmpty() ? "its open files, threads or memory allow" : replicaLimit),
+                "raise that limit and restart the node, or create fewer partitions");
+    }
+
     /** The refusal of this node, because the node at {@code owner} has its id. */
     public Refusal idInUse(NodeAddress owner) {
         return new Refusal(

@@ -1,8 +1,5 @@
 package io.raftlog.metadata;
 
-import io.raftlog.metadata.access.UserShare;
-import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Refusal;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -10,8 +7,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * the {@link #NEIGHBORS} that follow it. So a node shares partitions with about twice as many others, unless racks or
  * capacities leave no choice.
  *
- * <p>Deterministic: the same topics and nodes give the same assignment. An instance is used for a single command.
+ * <p>Only the proposer runs this class ({@link TopicProposal}), so it may change in any version. An instance is used for a
+ * single command.
  */
 public final class ReplicaPlacement {
     /**
@@ -43,19 +39,18 @@ public final class ReplicaPlacement {
         private final double placeInRack;
 
         /** The node's limit, or less if the share of the topic's owner ends before it. */
-        private int capacity;
+        private final int capacity;
 
         private int position;
         private int replicas;
         private int leaders;
         private int topicReplicas;
         private int topicLeaders;
-        private boolean chosen;
         private boolean silent;
 
-        Load(RegisteredNode node, int rack, double placeInRack, MetadataImage image) {
+        Load(RegisteredNode node, int capacity, int rack, double placeInRack, MetadataImage image) {
             this.node = node;
-            this.capacity = node.capacity();
+            this.capacity = capacity;
             this.rack = rack;
             this.placeInRack = placeInRack;
             this.replicas = image.replicasOn(node.nodeId());
@@ -86,22 +81,13 @@ public final class ReplicaPlacement {
     /** The replicas on all nodes of the ring. */
     private int replicas;
 
-    /**
-     * @param active the nodes that may get replicas
-     * @param existing the partitions that the topic has already
-     * @param owner the principal whose {@link UserShare} of each node applies, or {@link UserShare#NO_OWNER}
-     * @param adopts whether the existing partitions will count for {@code owner}, but do not in {@code image}
-     */
-    ReplicaPlacement(
-            MetadataImage image,
-            Set<Integer> active,
-            List<PartitionAssignment> existing,
-            String owner,
-            boolean adopts) {
+    ReplicaPlacement(NewPartitions partitions) {
+        MetadataImage image = partitions.image();
+        Map<Integer, Integer> limits = partitions.limits();
         Map<String, List<RegisteredNode>> racks = new HashMap<>();
         Map<String, Integer> rackNumbers = new HashMap<>();
         for (RegisteredNode node : image.nodes().values()) {
-            if (active.contains(node.nodeId())) {
+            if (partitions.active().contains(node.nodeId())) {
                 racks.computeIfAbsent(node.rack(), rack -> new ArrayList<>()).add(node);
                 rackNumbers.putIfAbsent(node.rack(), rackNumbers.size());
             }
@@ -109,7 +95,9 @@ public final class ReplicaPlacement {
         racks.forEach((rack, nodes) -> {
             int number = Objects.requireNonNull(rackNumbers.get(rack));
             for (int i = 0; i < nodes.size(); i++) {
-                loads.put(nodes.get(i).nodeId(), new Load(nodes.get(i), number, (i + 0.5) / nodes.size(), image));
+                RegisteredNode node = nodes.get(i);
+                int limit = Objects.requireNonNull(limits.get(node.nodeId()));
+                loads.put(node.nodeId(), new Load(node, limit, number, (i + 0.5) / nodes.size(), image));
             }
         });
         inRack = new int[racks.size()];
@@ -124,7 +112,7 @@ public final class ReplicaPlacement {
         // With three racks or more, the nodes of the own rack are no candidates, so the arc is longer by their share.
         int arc = racks.size() < 3 ? NEIGHBORS : NEIGHBORS * racks.size() / (racks.size() - 1);
         neighbors = Math.min(arc, ring.length - 1);
-        for (PartitionAssignment partition : existing) {
+        for (PartitionAssignment partition : partitions.existing()) {
             for (int nodeId : partition.replicas()) {
                 Load load = loads.get(nodeId);
                 if (load != null) {
@@ -133,18 +121,8 @@ public final class ReplicaPlacement {
                 }
             }
         }
-        if (!owner.equals(UserShare.NO_OWNER)) {
-            for (Load load : ring) {
-                int held =
-                        image.indexedTopics().replicasOf(owner, load.node.nodeId()) + (adopts ? load.topicReplicas : 0);
-                load.capacity = load.replicas + (int) UserShare.room(load.capacity, load.replicas, held);
-            }
-        }
-    }
-
-    /** Gives these nodes a replica only if another node would be full, or would crowd a rack. Ignores unknown ids. */
-    void avoid(List<Integer> silentNodes) {
-        for (int nodeId : silentNodes) {
+        // A silent node gets a replica only if another node would be full, or would crowd a rack.
+        for (int nodeId : partitions.silent()) {
             Load load = loads.get(nodeId);
             if (load != null) {
                 load.silent = true;
@@ -152,59 +130,20 @@ public final class ReplicaPlacement {
         }
     }
 
-    /**
-     * Assigns partitions one at a time, so that each assignment accounts for the earlier ones. At least
-     * {@code replicationFactor} nodes must be active.
-     *
-     * @param assignments the nodes that the client has chosen for each partition; empty to choose them here
-     */
-    List<PartitionAssignment> place(int partitions, int replicationFactor, List<List<Integer>> assignments) {
-        List<PartitionAssignment> placed = new ArrayList<>(partitions);
+    /** Assigns partitions one at a time, so that each assignment accounts for the earlier ones. */
+    List<List<Integer>> place(int partitions, int replicationFactor) {
+        List<List<Integer>> placed = new ArrayList<>(partitions);
         for (int i = 0; i < partitions; i++) {
-            List<Integer> assigned = assignments.isEmpty() ? List.of() : assignments.get(i);
             List<Load> picked = new ArrayList<>(replicationFactor);
             for (int replica = 0; replica < replicationFactor; replica++) {
-                Load next = replica < assigned.size()
-                        ? Objects.requireNonNull(loads.get(assigned.get(replica)))
-                        : next(picked);
+                Load next = next(picked);
                 picked.add(next);
                 inRack[next.rack]++;
             }
-            if (assigned.isEmpty()) {
-                putLeaderFirst(picked);
-            }
+            putLeaderFirst(picked);
             placed.add(assign(picked));
         }
         return placed;
-    }
-
-    /** Returns a refusal if the assignments so far exceed the capacity of a node. */
-    Optional<Refusal> refusal() {
-        return loads.values().stream()
-                .filter(load -> load.chosen && load.replicas > load.capacity)
-                .findFirst()
-                .map(load ->
-                        load.replicas > load.node.capacity() ? refusal(load.node, load.replicas) : shareRefusal(load));
-    }
-
-    /** Does not name the topic's owner, because the caller may be another user. */
-    private static Refusal shareRefusal(Load load) {
-        return new Refusal(
-                ErrorCode.LIMIT_EXCEEDED,
-                "the topic would exceed its owner's share of the " + load.node.capacity() + " replicas that node "
-                        + load.node.nodeId() + " can hold",
-                "create fewer partitions, delete another topic of the owner, or let an admin create the partitions");
-    }
-
-    static Refusal refusal(RegisteredNode node, int replicas) {
-        return new Refusal(
-                ErrorCode.LIMIT_EXCEEDED,
-                "node " + node.nodeId() + " would hold " + replicas + " replicas, more than " + node.capacity()
-                        + ": its process may have no more than "
-                        + (node.replicaLimit().isEmpty()
-                                ? "its open files, threads or memory allow"
-                                : node.replicaLimit()),
-                "raise that limit and restart the node, or create fewer partitions");
     }
 
     /** Each search begins at another node. Otherwise ties would always go to the same few, and give the same sets. */
@@ -268,18 +207,17 @@ public final class ReplicaPlacement {
         Collections.rotate(picked, -picked.indexOf(Collections.min(picked, Load::compareLeaders)));
     }
 
-    private PartitionAssignment assign(List<Load> picked) {
+    private List<Integer> assign(List<Load> picked) {
         List<Integer> nodeIds = new ArrayList<>(picked.size());
         for (Load load : picked) {
             inRack[load.rack]--;
             load.replicas++;
             load.topicReplicas++;
-            load.chosen = true;
             nodeIds.add(load.node.nodeId());
         }
         replicas += picked.size();
         picked.get(0).leaders++;
         picked.get(0).topicLeaders++;
-        return new PartitionAssignment(nodeIds, nodeIds.size());
+        return nodeIds;
     }
 }

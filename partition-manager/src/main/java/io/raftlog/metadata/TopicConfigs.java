@@ -22,9 +22,8 @@ import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.config.TopicConfig;
 
 /**
- * The topic settings, with Kafka's names, including the {@linkplain AcceptedConfigs ignored ones}. They are defined
- * here instead of being taken from Kafka's jar, so that all metadata replicas validate them identically regardless of
- * the jar's version.
+ * The topic settings, with Kafka's names, including the {@linkplain AcceptedConfigs ignored ones}. Only the proposer
+ * validates them ({@link TopicProposal}), so a version may add keys and values: see {@link #minLevel(String)}.
  */
 public final class TopicConfigs {
     /** The values of {@code cleanup.policy}; both can be set. */
@@ -201,16 +200,30 @@ public final class TopicConfigs {
         Map<String, String> collapsed = new HashMap<>(configs);
         collapsed.replaceAll((key, value) -> WHITESPACE.matcher(value).replaceAll(" "));
         try {
-            return checkLags(DEFINITIONS.parse(collapsed))
-                    .or(() -> AcceptedConfigs.checkInSync(configs, replicationFactor));
+            return checkLags(DEFINITIONS.parse(collapsed)).or(() -> TopicRules.checkInSync(configs, replicationFactor));
         } catch (ConfigException e) {
             return Optional.of(Refusal.of(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage())));
         }
     }
 
     /**
-     * Refuses values that pass {@link #check}, but would promise what raftlog does not do. The proposer calls it, so
-     * that the outcome of a stored command does not depend on the limits of a build.
+     * The lowest cluster level at which all nodes know a key. Below it the key is refused, because some nodes would ignore
+     * it. All that 0.9.0 lacks is of level 2. Once that level is released, a new key names the next one here.
+     */
+    static int minLevel(String key) {
+        return Level1Policy.INSTANCE.checkKey(key).isEmpty() ? 1 : 2;
+    }
+
+    /** Like {@link #minLevel(String)}, for the keys and values of valid settings. */
+    static int minLevel(Map<String, String> configs, int replicationFactor) {
+        int ofValues =
+                Level1Policy.INSTANCE.checkConfigs(configs, replicationFactor).isEmpty() ? 1 : 2;
+        return configs.keySet().stream().mapToInt(TopicConfigs::minLevel).reduce(ofValues, Math::max);
+    }
+
+    /**
+     * Refuses new values that pass {@link #check}, but would promise what raftlog does not do. A range is narrowed here, and
+     * not in its definition, because the values that topics have already must stay readable.
      */
     public static Optional<Refusal> checkHonoured(Map<String, String> set) {
         if (check(set, 1).isPresent()) {
@@ -340,8 +353,7 @@ public final class TopicConfigs {
         // Kafka allows spaces around a value. They are trimmed here, because clients parse the effective values.
         set.forEach((key, value) -> effective.put(key, value.trim()));
         effective.keySet().removeAll(AcceptedConfigs.WITHOUT_EFFECT);
-        effective.put(
-                TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, String.valueOf(AcceptedConfigs.majority(replicationFactor)));
+        effective.put(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, String.valueOf(TopicRules.majority(replicationFactor)));
         return effective;
     }
 }

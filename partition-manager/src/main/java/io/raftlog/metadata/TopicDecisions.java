@@ -4,21 +4,28 @@ import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.v1.AlterTopic;
 import io.raftlog.metadata.v1.AlterTopicDefaults;
 import io.raftlog.metadata.v1.AssignedNodes;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.CreateTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.ShellCommand;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
 
 /**
- * Applies the commands that create, alter and delete topics.
+ * Applies the commands that create, alter and delete topics. The rules in this class are the same in all versions, and
+ * those that may change are in the {@link TopicPolicy}.
  *
  * <p>An instance handles a single command.
  */
@@ -27,12 +34,53 @@ final class TopicDecisions {
     private static final int USUAL_REPLICATION_FACTOR = 3;
 
     private final MetadataDraft draft;
+    private final TopicPolicy policy;
 
-    TopicDecisions(MetadataDraft draft) {
+    TopicDecisions(MetadataDraft draft, TopicPolicy policy) {
         this.draft = draft;
+        this.policy = policy;
     }
 
-    Decision create(CreateTopic command) {
+    /** Applies a committed command that creates or alters a topic, or alters the defaults. */
+    static Decision apply(MetadataDraft draft, Command command) {
+        if (draft.before().level() == 1 || !command.hasValidated()) {
+            return new TopicDecisions(draft, Level1Policy.INSTANCE).decide(command);
+        }
+        return command.getValidated() == fingerprint(command, draft.before())
+                ? new TopicDecisions(draft, TopicPolicy.DECIDED).decide(command)
+                : draft.refused(new Refusal(
+                        ErrorCode.CHANGE_IN_PROGRESS, "other requests keep changing the same settings", "try again"));
+    }
+
+    /**
+     * Hashes all that the validation of a command's settings reads from the metadata. Two changes that are each valid may
+     * conflict, such as a minimum and a maximum, so the later one must be validated again.
+     */
+    static int fingerprint(Command command, MetadataImage image) {
+        SortedSet<String> inputs = new TreeSet<>();
+        inputs.add(new TreeMap<>(image.topicDefaults()).toString());
+        if (command.hasAlterTopic()) {
+            image.topic(ByteStrings.uuid(command.getAlterTopic().getTopicId()))
+                    .ifPresent(topic -> inputs.add(replicationFactor(topic, image) + " " + topic.configs()));
+        } else if (command.hasAlterTopicDefaults()) {
+            image.topics().values().forEach(topic -> inputs.add(topic.replicationFactor() + " " + topic.configs()));
+        }
+        var crc = new CRC32C();
+        inputs.forEach(input -> crc.update(input.getBytes(StandardCharsets.UTF_8)));
+        return (int) crc.getValue();
+    }
+
+    /** @param command creates or alters a topic, or alters the defaults */
+    Decision decide(Command command) {
+        if (command.hasCreateTopic()) {
+            return create(command.getCreateTopic());
+        }
+        return command.hasAlterTopic()
+                ? alter(command.getAlterTopic())
+                : alterDefaults(command.getAlterTopicDefaults());
+    }
+
+    private Decision create(CreateTopic command) {
         UUID topicId = ByteStrings.uuid(command.getTopicId());
         if (draft.wasDeleted(topicId)) {
             return draft.refused(TopicRules.unknownTopicId(topicId));
@@ -50,27 +98,30 @@ final class TopicDecisions {
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
         }
-        var placement = new ReplicaPlacement(draft.before(), draft.activeNodes(), List.of(), command.getOwner(), false);
-        placement.avoid(command.getSilentNodesList());
-        List<PartitionAssignment> placed = placement.place(
-                command.getPartitions(), command.getReplicationFactor(), nodeIds(command.getAssignmentsList()));
-        Optional<Refusal> overCapacity = placement.refusal();
-        if (overCapacity.isPresent()) {
-            return draft.refused(overCapacity.get());
-        }
-        draft.create(new RegisteredTopic(
-                topicId,
-                command.getName(),
+        var partitions = new NewPartitions(
+                draft.before(),
+                command.getPartitions(),
                 command.getReplicationFactor(),
-                placed,
-                new TreeMap<>(command.getConfigsMap()),
-                command.getCreatedAtMs(),
+                draft.activeNodes(),
+                command.getSilentNodesList(),
+                List.of(),
                 command.getOwner(),
-                draft.before().topicDefaults()));
-        return draft.done();
+                false);
+        return assign(
+                partitions,
+                command.getAssignmentsList(),
+                placed -> draft.create(new RegisteredTopic(
+                        topicId,
+                        command.getName(),
+                        command.getReplicationFactor(),
+                        placed,
+                        new TreeMap<>(command.getConfigsMap()),
+                        command.getCreatedAtMs(),
+                        command.getOwner(),
+                        draft.before().topicDefaults())));
     }
 
-    Decision alter(AlterTopic command) {
+    private Decision alter(AlterTopic command) {
         UUID topicId = ByteStrings.uuid(command.getTopicId());
         RegisteredTopic topic = draft.topic(topicId).orElse(null);
         if (topic == null) {
@@ -79,46 +130,56 @@ final class TopicDecisions {
         var configs = new TreeMap<>(topic.configs());
         configs.putAll(command.getSetConfigsMap());
         command.getUnsetConfigsList().forEach(configs::remove);
-        int partitions = command.getPartitions() == 0 ? topic.partitions().size() : command.getPartitions();
+        int count = command.getPartitions() == 0 ? topic.partitions().size() : command.getPartitions();
+        int replicationFactor = replicationFactor(topic, draft.before());
         Optional<Refusal> refusal = checkUnset(command)
-                .or(() -> checkConfigs(configs, replicationFactor(topic)))
-                .or(() -> checkMorePartitions(topic, partitions, command));
+                .or(() -> checkConfigs(configs, replicationFactor))
+                .or(() -> checkMorePartitions(topic, count, command));
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
-        }
-        List<PartitionAssignment> added = List.of();
-        String owner = UserShare.owner(topic.owner(), command.getOwner());
-        if (partitions > topic.partitions().size()) {
-            // A superuser may add partitions beyond the share of the topic's owner.
-            String limited = command.getOwner().equals(UserShare.NO_OWNER) ? UserShare.NO_OWNER : owner;
-            boolean adopts = !owner.equals(topic.owner());
-            var placement =
-                    new ReplicaPlacement(draft.before(), draft.activeNodes(), topic.partitions(), limited, adopts);
-            placement.avoid(command.getSilentNodesList());
-            added = placement.place(
-                    partitions - topic.partitions().size(),
-                    replicationFactor(topic),
-                    nodeIds(command.getAssignmentsList()));
-            Optional<Refusal> overCapacity = placement.refusal();
-            if (overCapacity.isPresent()) {
-                return draft.refused(overCapacity.get());
-            }
         }
         if (!configs.equals(topic.configs())) {
             draft.configure(topic, configs);
         }
-        if (!added.isEmpty()) {
-            draft.addPartitions(topic.id(), added, owner);
+        if (count == topic.partitions().size()) {
+            return draft.done();
         }
+        String owner = UserShare.owner(topic.owner(), command.getOwner());
+        var partitions = new NewPartitions(
+                draft.before(),
+                count - topic.partitions().size(),
+                replicationFactor,
+                draft.activeNodes(),
+                command.getSilentNodesList(),
+                topic.partitions(),
+                // A superuser may add partitions beyond the share of the topic's owner.
+                command.getOwner().equals(UserShare.NO_OWNER) ? UserShare.NO_OWNER : owner,
+                !owner.equals(topic.owner()));
+        return assign(partitions, command.getAssignmentsList(), added -> draft.addPartitions(topicId, added, owner));
+    }
+
+    /** Adds partitions on the given nodes, or else on those that the policy chooses, if the nodes have room. */
+    private Decision assign(
+            NewPartitions partitions, List<AssignedNodes> given, Consumer<List<PartitionAssignment>> add) {
+        List<List<Integer>> assignments = given.isEmpty() ? policy.place(partitions) : nodeIds(given);
+        Optional<Refusal> refusal = TopicRules.checkAssignments(
+                        assignments, partitions.count(), partitions.replicationFactor(), partitions.active())
+                .or(() -> partitions.checkLimits(assignments));
+        if (refusal.isPresent()) {
+            return draft.refused(refusal.get());
+        }
+        add.accept(assignments.stream()
+                .map(nodeIds -> new PartitionAssignment(nodeIds, nodeIds.size()))
+                .toList());
         return draft.done();
     }
 
     /** The defaults must be valid for a new topic, and together with the settings of each existing one. */
-    Decision alterDefaults(AlterTopicDefaults command) {
+    private Decision alterDefaults(AlterTopicDefaults command) {
         var defaults = new TreeMap<>(draft.before().topicDefaults());
         defaults.putAll(command.getSetConfigsMap());
         command.getUnsetConfigsList().forEach(defaults::remove);
-        Optional<Refusal> refusal = TopicConfigs.check(defaults, USUAL_REPLICATION_FACTOR)
+        Optional<Refusal> refusal = policy.checkConfigs(defaults, USUAL_REPLICATION_FACTOR)
                 .or(() -> draft.before().topics().values().stream()
                         .flatMap(topic -> conflict(topic, defaults).stream())
                         .findFirst());
@@ -131,8 +192,8 @@ final class TopicDecisions {
         return draft.done();
     }
 
-    private static Optional<Refusal> conflict(RegisteredTopic topic, Map<String, String> defaults) {
-        return TopicConfigs.check(TopicConfigs.inherit(topic.configs(), defaults), topic.replicationFactor())
+    private Optional<Refusal> conflict(RegisteredTopic topic, Map<String, String> defaults) {
+        return policy.checkConfigs(TopicConfigs.inherit(topic.configs(), defaults), topic.replicationFactor())
                 .map(refusal -> new Refusal(
                         refusal.code(),
                         "in topic \"" + topic.name() + "\", " + refusal.message(),
@@ -140,10 +201,10 @@ final class TopicDecisions {
     }
 
     private Optional<Refusal> checkConfigs(Map<String, String> configs, int replicationFactor) {
-        return TopicConfigs.check(TopicConfigs.inherit(configs, draft.before().topicDefaults()), replicationFactor);
+        return policy.checkConfigs(TopicConfigs.inherit(configs, draft.before().topicDefaults()), replicationFactor);
     }
 
-    Decision delete(UUID topicId) {
+    static Decision delete(MetadataDraft draft, UUID topicId) {
         if (draft.wasDeleted(topicId)) {
             return draft.done();
         }
@@ -157,9 +218,9 @@ final class TopicDecisions {
     }
 
     /** The topic's replication factor once the reassignments in progress are complete. */
-    private int replicationFactor(RegisteredTopic topic) {
+    private static int replicationFactor(RegisteredTopic topic, MetadataImage image) {
         return topic.partitionIds()
-                .mapToInt(draft.before()::targetReplicationFactor)
+                .mapToInt(image::targetReplicationFactor)
                 .min()
                 .orElseThrow();
     }
@@ -173,10 +234,10 @@ final class TopicDecisions {
                 .or(() -> TopicRules.checkReplicationFactor(replicationFactor, nodes.size()));
     }
 
-    private static Optional<Refusal> checkUnset(AlterTopic command) {
+    private Optional<Refusal> checkUnset(AlterTopic command) {
         return command.getUnsetConfigsList().stream()
                 .sorted()
-                .flatMap(key -> TopicConfigs.checkKey(key).stream())
+                .flatMap(key -> policy.checkKey(key).stream())
                 .findFirst();
     }
 
@@ -203,7 +264,9 @@ final class TopicDecisions {
         return partitions == current
                 ? Optional.empty()
                 : checkNewPartitions(
-                        partitions - current, replicationFactor(topic), nodeIds(command.getAssignmentsList()));
+                        partitions - current,
+                        replicationFactor(topic, draft.before()),
+                        nodeIds(command.getAssignmentsList()));
     }
 
     private static List<List<Integer>> nodeIds(List<AssignedNodes> assignments) {

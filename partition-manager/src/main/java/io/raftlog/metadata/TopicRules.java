@@ -6,12 +6,14 @@ import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.ShellCommand;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.apache.kafka.common.config.TopicConfig;
 
-/** Rules for names and sizes of topics. */
+/** Rules for names and sizes of topics. Replicas check them during apply, so they change only with a cluster level. */
 public final class TopicRules {
     /**
      * The maximum number of partitions that one command may add, as in Kafka. The total is limited only by the capacity
@@ -24,7 +26,7 @@ public final class TopicRules {
      * The names of Kafka's internal topics. They are reserved, because tools would interpret such a topic as group or
      * transaction state.
      */
-    private static final Set<String> RESERVED_NAMES =
+    static final Set<String> RESERVED_NAMES =
             Set.of("__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata");
 
     private TopicRules() {}
@@ -101,6 +103,27 @@ public final class TopicRules {
                     "start more nodes, or use replication factor " + (nodes >= 3 ? 3 : 1)));
         }
         return Optional.empty();
+    }
+
+    static int majority(int replicationFactor) {
+        return replicationFactor / 2 + 1;
+    }
+
+    /**
+     * Refuses a {@code min.insync.replicas} above the quorum size, because records are acknowledged without waiting for
+     * the other replicas. As in Kafka, a value above the replication factor means all replicas.
+     */
+    static Optional<Refusal> checkInSync(Map<String, String> configs, int replicationFactor) {
+        String set = configs.get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);
+        int majority = majority(replicationFactor);
+        return set == null || Math.min(Integer.parseInt(set.trim()), replicationFactor) <= majority
+                ? Optional.empty()
+                : Optional.of(new Refusal(
+                        ErrorCode.INVALID_CONFIG,
+                        TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG + " " + set + " cannot be guaranteed: a record is"
+                                + " acknowledged once it is on disk on " + majority + " of " + replicationFactor
+                                + " replicas",
+                        "set it to at most " + majority + ", or use a higher replication factor"));
     }
 
     /** The refusal for an unknown topic name. It suggests similar names, and how to create the topic. */

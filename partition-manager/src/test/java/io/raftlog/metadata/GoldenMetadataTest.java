@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
  * Tests the stored formats against {@code golden-metadata.txt}, whose lines have a cluster level, a name and the bytes.
  * These bytes must stay readable forever, and a node must write exactly these bytes while the cluster is at that level.
  *
- * <p>Level 1 may change until the first release. A new kind of command, or a new field of an old
- * command, belongs to the level after the last frozen level: see CONTRIBUTING.md.
+ * <p>A level may change until its release. A new kind of command, or a new field of an old command, belongs to the level
+ * after the last released one: see CONTRIBUTING.md.
  */
 class GoldenMetadataTest {
     private static final PartitionId PARTITION = new PartitionId(MetadataFixture.topicId(7), 3);
@@ -244,10 +244,11 @@ class GoldenMetadataTest {
         return commands;
     }
 
-    private static MetadataSnapshot snapshot() {
+    static MetadataSnapshot snapshot() {
         MetadataFixture metadata = new MetadataFixture().nodes(4);
-        metadata.create("orders", 1, 3);
-        metadata.create("old", 1, 1);
+        // Without a proposer, so that the placement is the frozen one.
+        metadata.state.apply(metadata.creation("orders", 1, 3));
+        metadata.state.apply(metadata.creation("old", 1, 1));
         metadata.accept(Commands.deleteTopic(metadata.topic("old").id()));
         metadata.accept(Commands.allocateProducerIds(1, 1_000));
         PartitionId partition = metadata.topic("orders").partitionId(0);

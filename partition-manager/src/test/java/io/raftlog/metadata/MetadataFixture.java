@@ -81,7 +81,22 @@ final class MetadataFixture {
     }
 
     MetadataReply apply(Command command) {
-        return state.apply(command);
+        return propose(state, command);
+    }
+
+    /** Applies what a node would propose for the command, unless that node refuses it. */
+    static MetadataReply propose(MetadataState state, Command command) {
+        if (!changesTopics(command)) {
+            return state.apply(command);
+        }
+        TopicProposal proposal = TopicProposal.decide(state.image(), command);
+        return proposal.refusal()
+                .<MetadataReply>map(MetadataReply.Refused::new)
+                .orElseGet(() -> state.apply(proposal.command()));
+    }
+
+    static boolean changesTopics(Command command) {
+        return command.hasCreateTopic() || command.hasAlterTopic() || command.hasAlterTopicDefaults();
     }
 
     /** Applies a command that must not be refused. A registration may still need a retry. */

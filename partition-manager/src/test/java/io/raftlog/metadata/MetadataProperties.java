@@ -38,7 +38,7 @@ class MetadataProperties {
         MetadataState resumed = new MetadataState(whole.state.image());
 
         for (Command command : after) {
-            assertThat(resumed.apply(command)).isEqualTo(whole.apply(command));
+            assertThat(MetadataFixture.propose(resumed, command)).isEqualTo(whole.apply(command));
         }
         assertThat(resumed.image()).isEqualTo(whole.state.image());
     }

@@ -65,7 +65,7 @@ final class PlannedCluster {
     }
 
     void apply(Command command) {
-        if (state.apply(command) instanceof MetadataReply.Refused refused) {
+        if (MetadataFixture.propose(state, command) instanceof MetadataReply.Refused refused) {
             throw new AssertionError(refused);
         }
     }

@@ -140,7 +140,7 @@ public final class ConfigHandler {
                 .thenCompose(before -> {
                     ConfigChange.Delta delta = ofTopics.delta(before, TOPIC_DEFINITIONS);
                     RequestException.throwIfPresent(TopicConfigs.checkHonoured(delta.set()));
-                    return metadata.change(Commands.alterTopicDefaults(delta.set(), delta.unset()), validateOnly)
+                    return metadata.changeTopics(Commands.alterTopicDefaults(delta.set(), delta.unset()), validateOnly)
                             .whenComplete((image, failure) -> {
                                 if (!validateOnly) {
                                     audit.attempted(caller, "AlterTopicDefaults", effects(delta), failure);

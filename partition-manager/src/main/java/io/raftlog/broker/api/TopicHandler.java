@@ -10,7 +10,6 @@ import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicConfigs;
-import io.raftlog.metadata.TopicRules;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
@@ -25,7 +24,6 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
@@ -44,8 +42,6 @@ public final class TopicHandler {
     private final ConfigCapacity capacity;
     private final Authorizer authorizer;
     private final Supplier<List<PeerHealth>> peers;
-    /** The creations that this node has proposed and not applied yet, by topic name. */
-    private final Map<String, CompletableFuture<MetadataImage>> inFlight = new ConcurrentHashMap<>();
 
     public TopicHandler(
             TopicDefaults defaults,
@@ -86,9 +82,7 @@ public final class TopicHandler {
                 request.getName(),
                 Map.of(),
                 request.getConfigsMap(),
-                () -> request.getDryRun()
-                        ? metadata.change(command, /* dryRun= */ true)
-                        : createSerially(request.getName(), command));
+                () -> metadata.changeTopics(command, request.getDryRun()));
         return created.thenApply(image -> {
             RegisteredTopic topic = image.topic(id)
                     .orElseThrow(() -> new RequestException(
@@ -108,42 +102,6 @@ public final class TopicHandler {
                 .map(PeerHealth::nodeId)
                 .toList();
         return Commands.placedFor(authorizer.owner(caller), silent, topicChange);
-    }
-
-    /**
-     * Proposes the creation of a topic. If a creation of the same name is in flight, waits for its outcome first.
-     * Clients retry until they see the topic, so duplicate proposals would otherwise pile up in a slow metadata group.
-     */
-    private CompletableFuture<MetadataImage> createSerially(String name, Command command) {
-        var own = new CompletableFuture<MetadataImage>();
-        CompletableFuture<MetadataImage> earlier = inFlight.putIfAbsent(name, own);
-        if (earlier != null) {
-            return earlier.handle((image, failure) -> {
-                        // A retriable failure of the earlier request fails this request too. Any other failure may be
-                        // due to the earlier request's settings, so this request is still tried.
-                        if (failure != null
-                                && RequestException.unwrap(failure).code().retriable()) {
-                            throw RequestException.unwrap(failure);
-                        }
-                        return metadata.image();
-                    })
-                    .thenCompose(image -> image.topic(name).isPresent()
-                            ? metadata.freshImage()
-                            : CompletableFuture.completedFuture(image))
-                    .thenCompose(image -> {
-                        RequestException.throwIfPresent(TopicRules.checkNewName(name, image));
-                        return createSerially(name, command);
-                    });
-        }
-        CompletableFuture.completedFuture(command).thenCompose(metadata::change).whenComplete((image, failure) -> {
-            inFlight.remove(name);
-            if (failure == null) {
-                own.complete(image);
-            } else {
-                own.completeExceptionally(failure);
-            }
-        });
-        return own;
     }
 
     /** @param assignments the nodes of each new partition, as for {@link #create} */
@@ -168,7 +126,7 @@ public final class TopicHandler {
                     topic.name(),
                     topic.configs(),
                     after,
-                    () -> metadata.change(command, request.getDryRun()));
+                    () -> metadata.changeTopics(command, request.getDryRun()));
             return changed.thenApply(image -> {
                 RegisteredTopic altered = image.topic(topic.id())
                         .orElseThrow(() -> new RequestException(metadata.unknownTopic(topic.name(), image)));

@@ -10,6 +10,7 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.MetadataState;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TopicProposal;
 import io.raftlog.metadata.TopicRules;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.v1.Command;
@@ -39,6 +40,7 @@ import java.util.function.Supplier;
  */
 public final class MetadataAccess {
     private static final Duration BARRIER_INTERVAL = Duration.ofMillis(200);
+    private static final String NOTHING_CHANGED = "nothing was changed, and";
     private static final String HEALTH_HINT = "see which nodes run: raftlog cluster health";
 
     /**
@@ -55,6 +57,7 @@ public final class MetadataAccess {
     private final Executor executor;
     private final KeyedExecutor dryRuns;
     private final CoalescedCalls catchUp;
+    private final TopicChanges topicChanges;
 
     /** @param timeout how long this node may take to apply a committed change */
     public MetadataAccess(
@@ -65,12 +68,18 @@ public final class MetadataAccess {
         this.timeout = timeout;
         this.executor = executor;
         this.dryRuns = new KeyedExecutor(executor);
-        this.catchUp = new CoalescedCalls(
-                () -> group.propose(Commands.barrier())
-                        .thenCompose(this::applied)
-                        .thenApply(image -> null),
-                timer,
-                BARRIER_INTERVAL);
+        this.catchUp = new CoalescedCalls(() -> barrier().thenApply(image -> null), timer, BARRIER_INTERVAL);
+        this.topicChanges = new TopicChanges(
+                () -> barrier().exceptionally(failure -> {
+                    throw unavailable(NOTHING_CHANGED, failure);
+                }),
+                this::change,
+                task -> timer.after(timeout, task),
+                executor);
+    }
+
+    private CompletableFuture<MetadataImage> barrier() {
+        return group.propose(Commands.barrier()).thenCompose(this::applied);
     }
 
     /** This node's metadata image, which may be stale. */
@@ -98,7 +107,7 @@ public final class MetadataAccess {
      * entry in the Raft log.
      */
     public CompletableFuture<MetadataImage> freshImage() {
-        return freshImage("nothing was changed, and");
+        return freshImage(NOTHING_CHANGED);
     }
 
     private CompletableFuture<MetadataImage> freshImage(String errorPrefix) {
@@ -221,6 +230,22 @@ public final class MetadataAccess {
             return change(command);
         }
         return freshImage().thenCompose(image -> compute(() -> dryRun(image, List.of(command))));
+    }
+
+    /**
+     * Like {@link #change(Command, boolean)}, for a request that creates or alters a topic, or alters the defaults. This node
+     * validates it and places its partitions; see {@link TopicProposal}.
+     */
+    public CompletableFuture<MetadataImage> changeTopics(Command request, boolean dryRun) {
+        if (!dryRun) {
+            return topicChanges.submit(request);
+        }
+        return freshImage()
+                .thenCompose(image -> compute(() -> {
+                    TopicProposal proposal = TopicProposal.decide(image, request);
+                    RequestException.throwIfPresent(proposal.refusal());
+                    return proposal.next();
+                }));
     }
 
     /**

@@ -10,7 +10,6 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
 import io.raftlog.metadata.MetadataStateMachine;
 import io.raftlog.metadata.v1.Command;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.RaftGroupMembership;
 import io.raftlog.raft.RaftGroupStatus;
@@ -23,6 +22,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -58,11 +58,9 @@ public record HostedMetadataGroup(
     @Override
     public CompletableFuture<MetadataReply> propose(Command command) {
         int level = images.latest().level();
-        if (Commands.minLevel(command) > level) {
-            return CompletableFuture.completedFuture(new MetadataReply.Refused(new Refusal(
-                    ErrorCode.LEVEL_TOO_LOW,
-                    "this needs cluster level " + Commands.minLevel(command) + ", the cluster is at " + level,
-                    "see which nodes to upgrade: raftlog cluster upgrade")));
+        Optional<Refusal> tooEarly = Commands.checkLevel(Commands.minLevel(command), level);
+        if (tooEarly.isPresent()) {
+            return CompletableFuture.completedFuture(new MetadataReply.Refused(tooEarly.get()));
         }
         return host.submit(groupId, likelyLeaders(), MetadataCodec.encodeCommand(command, level), timeout)
                 .thenCompose(reply -> command.hasBarrier() ? caughtUp(reply) : CompletableFuture.completedFuture(reply))
