@@ -80,6 +80,7 @@
     <selenium.version>4.53.0</selenium.version>
     <archunit.version>1.5.0</archunit.version>
     <asm.version>9.10.1</asm.version>
+    <jacoco.version>0.8.15</jacoco.version>
     <jazzer.version>0.30.0</jazzer.version>
     <errorprone.version>2.42.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -145,7 +146,7 @@
         <version>${project.version}</version>
       </dependency>
       <dependency>
-        <!-- Test helpers that several modules share: the packages "hostile" and "tier". -->
+        <!-- Test helpers that several modules share: the packages "hostile", "replay" and "tier". -->
         <groupId>io.raftlog</groupId>
         <artifactId>raftlog-protocol</artifactId>
         <version>${project.version}</version>
@@ -482,6 +483,11 @@
         <version>${asm.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.jacoco</groupId>
+        <artifactId>org.jacoco.core</artifactId>
+        <version>${jacoco.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.code-intelligence</groupId>
         <artifactId>jazzer</artifactId>
         <version>${jazzer.version}</version>
@@ -594,7 +600,7 @@
         <plugin>
           <groupId>org.jacoco</groupId>
           <artifactId>jacoco-maven-plugin</artifactId>
-          <version>0.8.15</version>
+          <version>${jacoco.version}</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>

@@ -41,6 +41,11 @@
       <artifactId>kafka-clients</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.jacoco</groupId>
+      <artifactId>org.jacoco.core</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -66,6 +71,7 @@
               <includes>
                 <include>io/raftlog/common/JavaProgram.class</include>
                 <include>io/raftlog/hostile/**</include>
+                <include>io/raftlog/replay/**</include>
                 <include>io/raftlog/tier/**</include>
                 <include>META-INF/services/**</include>
               </includes>

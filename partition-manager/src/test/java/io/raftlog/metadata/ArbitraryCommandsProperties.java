@@ -1,16 +1,14 @@
 package io.raftlog.metadata;
 
+import static io.raftlog.metadata.ArbitraryCommands.NODES;
+import static io.raftlog.metadata.ArbitraryCommands.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.Descriptors.FieldDescriptor;
-import com.google.protobuf.Message;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.Recover;
-import io.raftlog.protocol.ByteStrings;
 import io.raftlog.raft.EntryPosition;
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -24,51 +22,10 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Proposes well-formed commands whose fields are missing, plausible or absurd. The fields come from the schema. */
+/** Proposes {@link ArbitraryCommands}. */
 class ArbitraryCommandsProperties {
     private static final int COMMANDS = 300;
-    private static final int NODES = 4;
     private static final int UNKNOWN_NODE = 9;
-    private static final UUID TOPIC = MetadataFixture.topicId(1);
-    private static final List<Long> EXTREMES = List.of(
-            -1L,
-            -2L,
-            32_767L,
-            10_000L,
-            65_536L,
-            (long) Integer.MAX_VALUE,
-            (long) Integer.MIN_VALUE,
-            Long.MAX_VALUE,
-            Long.MIN_VALUE);
-    private static final List<String> TEXTS = List.of(
-            "",
-            "orders",
-            "tx",
-            "127.0.0.1",
-            "../a\n",
-            "x".repeat(300),
-            "1",
-            "-1",
-            "NaN",
-            "1e400",
-            "99999999999999999999",
-            "compact",
-            ",",
-            "retention.ms",
-            "segment.bytes",
-            "cleanup.policy",
-            "max.message.bytes",
-            "min.insync.replicas",
-            "min.cleanable.dirty.ratio",
-            "request_percentage",
-            "compression.type");
-    private static final List<ByteString> IDS = List.of(
-            ByteStrings.of(TOPIC),
-            ByteStrings.of(TOPIC),
-            ByteStrings.of(MetadataFixture.topicId(2)),
-            ByteStrings.of(new UUID(0, 0)),
-            ByteStrings.of(new UUID(0, 2)),
-            ByteString.copyFromUtf8("short"));
 
     private long index;
     private LatestMetadata images = new LatestMetadata();
@@ -85,7 +42,7 @@ class ArbitraryCommandsProperties {
         var random = new Random(seed);
         Set<Command.CommandCase> applied = EnumSet.noneOf(Command.CommandCase.class);
         for (int i = 0; i < COMMANDS; i++) {
-            Command command = command(random);
+            Command command = ArbitraryCommands.next(random);
             ByteBuffer bytes = command.toByteString().asReadOnlyByteBuffer();
             try {
                 machine.validate(bytes);
@@ -114,7 +71,7 @@ class ArbitraryCommandsProperties {
         machine = start();
         var random = new Random(seed);
         for (int i = 0; i < COMMANDS; i++) {
-            ByteBuffer bytes = command(random).toByteString().asReadOnlyByteBuffer();
+            ByteBuffer bytes = ArbitraryCommands.next(random).toByteString().asReadOnlyByteBuffer();
             try {
                 machine.validate(bytes);
                 machine.validateForwarded(bytes, random.nextInt(1, NODES + 2));
@@ -197,58 +154,5 @@ class ArbitraryCommandsProperties {
 
     private void apply(MetadataStateMachine to, Command command) {
         to.apply(new EntryPosition(1, ++index), MetadataCodec.encodeCommand(command, Format.NEWEST_LEVEL));
-    }
-
-    private static Command command(Random random) {
-        Command.Builder command = ((Command) fill(Command.newBuilder(), random)).toBuilder();
-        if (command.hasChangeTransactions()) {
-            // Use a new sender each time. Otherwise most of these commands would be dropped as duplicates.
-            command.getChangeTransactionsBuilder()
-                    .setSender(random.nextLong())
-                    .setNumber(1)
-                    .clearCoordinator();
-        }
-        return (random.nextInt(10) == 0 ? command : command.clearFormat()).build();
-    }
-
-    private static Message fill(Message.Builder message, Random random) {
-        message.getDescriptorForType()
-                .getRealOneofs()
-                .forEach(oneof -> set(message, pick(oneof.getFields(), random), random));
-        for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-            if (field.getRealContainingOneof() == null && random.nextInt(10) > 0) {
-                set(message, field, random);
-            }
-        }
-        return message.build();
-    }
-
-    private static void set(Message.Builder message, FieldDescriptor field, Random random) {
-        if (!field.isRepeated()) {
-            message.setField(field, value(message, field, random));
-            return;
-        }
-        for (int left = pick(List.of(0, 0, 1, 3), random); left > 0; left--) {
-            message.addRepeatedField(field, value(message, field, random));
-        }
-    }
-
-    private static Object value(Message.Builder message, FieldDescriptor field, Random random) {
-        long number = random.nextInt(5) == 0 ? pick(EXTREMES, random) : random.nextInt(NODES + 2);
-        return switch (field.getJavaType()) {
-            case INT -> (int) number;
-            case LONG -> number;
-            case BOOLEAN -> random.nextBoolean();
-            case STRING -> pick(random.nextBoolean() ? TEXTS : TEXTS.subList(1, 4), random);
-            case BYTE_STRING -> pick(IDS, random);
-            case ENUM -> field.getEnumType().findValueByNumberCreatingIfUnknown((int) number);
-            case MESSAGE -> fill(message.newBuilderForField(field), random);
-            case DOUBLE -> random.nextInt(10) == 0 ? Double.NaN : (double) number;
-            case FLOAT -> throw new AssertionError(field);
-        };
-    }
-
-    private static <T> T pick(List<T> values, Random random) {
-        return values.get(random.nextInt(values.size()));
     }
 }

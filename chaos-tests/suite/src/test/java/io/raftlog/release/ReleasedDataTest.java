@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.docs.Shell;
 import io.raftlog.fault.system.SystemTool;
+import io.raftlog.replay.RecordedLog;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.Version;
 import java.io.IOException;
@@ -46,7 +47,7 @@ class ReleasedDataTest {
 
     @BeforeAll
     static void writeThisVersionIfAsked(@TempDir Path folder) throws Exception {
-        if (Boolean.getBoolean("raftlog.released.write")) {
+        if (RecordedLog.directoryToRecord().isPresent()) {
             var writer = new ReleasedDataTest();
             writer.folder = folder;
             writer.install();
@@ -97,6 +98,15 @@ class ReleasedDataTest {
         assertThat(versions().contains(Version.current()) || Version.current().endsWith("-SNAPSHOT"))
                 .as("run tools/release/freeze")
                 .isTrue();
+    }
+
+    @ParameterizedTest
+    @MethodSource("versions")
+    void aReleaseHasItsRecordedLogs(String version) {
+        for (String module : List.of("raft-log", "partition-manager")) {
+            assertThat(Path.of("../..", module).resolve(RecordedLog.RELEASES).resolve(version))
+                    .isNotEmptyDirectory();
+        }
     }
 
     /** The state is in checkpoints and saved Raft logs. */

@@ -40,7 +40,7 @@ public final class AccessRules {
     static final int MAX_SALT_BYTES = 128;
 
     /** In an ACL these names mean every user, and a caller without a login. */
-    private static final Set<String> RESERVED_USERS = Set.of(Acl.WILDCARD, "ANONYMOUS");
+    public static final Set<String> RESERVED_USERS = Set.of(Acl.WILDCARD, "ANONYMOUS");
 
     private AccessRules() {}
 

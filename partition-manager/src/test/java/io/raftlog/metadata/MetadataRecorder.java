@@ -1,0 +1,169 @@
+package io.raftlog.metadata;
+
+import com.google.protobuf.ByteString;
+import io.raftlog.metadata.v1.ChangeAccess;
+import io.raftlog.metadata.v1.ChangeMembership;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.model.NodeAddress;
+import io.raftlog.replay.RecordedLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** Generates and records the logs of a release's metadata. An instance gives one generator its log and its randomness. */
+final class MetadataRecorder {
+    private static final Map<String, Consumer<MetadataRecorder>> LOGS = new TreeMap<>(Map.of(
+            "topics", recorder -> new TopicLogs(recorder).topics(),
+            "topic-settings", recorder -> new TopicLogs(recorder).settings(),
+            "membership", recorder -> new MembershipLogs(recorder).record(),
+            "coordinators", recorder -> new CoordinatorLogs(recorder).record(),
+            "access", recorder -> new AccessLogs(recorder).record(),
+            "arbitrary", MetadataRecorder::arbitrary));
+
+    final Random random = new Random(1);
+    final int level;
+    private final BiFunction<MetadataImage, Command, Command> proposer;
+    private final MetadataReplayer replica;
+    private final RecordedLog log;
+    private MetadataImage stale = MetadataImage.EMPTY;
+
+    private MetadataRecorder(
+            int level,
+            BiFunction<MetadataImage, Command, Command> proposer,
+            MetadataReplayer replica,
+            RecordedLog log) {
+        this.level = level;
+        this.proposer = proposer;
+        this.replica = replica;
+        this.log = log;
+    }
+
+    /**
+     * @param level the cluster level of the release
+     * @param proposer returns what a node with that image proposes for a command
+     */
+    static void record(Path directory, int level, BiFunction<MetadataImage, Command, Command> proposer)
+            throws IOException {
+        for (Map.Entry<String, Consumer<MetadataRecorder>> generator : LOGS.entrySet()) {
+            var replica = new MetadataReplayer();
+            try (var log = new RecordedLog(directory, generator.getKey(), replica)) {
+                generator.getValue().accept(new MetadataRecorder(level, proposer, replica, log));
+            }
+        }
+    }
+
+    private void arbitrary() {
+        for (int cluster = 0; cluster < 10; cluster++) {
+            newCluster(ArbitraryCommands.NODES);
+            apply(Commands.createTopic(ArbitraryCommands.TOPIC, "orders", 3, 3, Map.of(), 0, List.of()));
+            for (int i = 0; i < 300; i++) {
+                Command command = ArbitraryCommands.next(random);
+                // A later release knows more levels and formats.
+                if (command.getRaiseLevel().getLevel() <= level && command.getFormat() <= 1) {
+                    log.apply(command.toByteArray());
+                }
+            }
+        }
+        apply(Command.newBuilder().setAccess(ChangeAccess.getDefaultInstance()).build());
+        apply(Command.newBuilder()
+                .setMembership(ChangeMembership.getDefaultInstance())
+                .build());
+        log.apply(new byte[0]);
+        log.apply(new byte[] {-1});
+    }
+
+    /** Continues with a new cluster. Its nodes have the ids from 1 on. */
+    void newCluster(int nodes) {
+        log.restore(MetadataReplayer.snapshot(new MetadataState()));
+        stale = MetadataImage.EMPTY;
+        apply(Commands.raiseLevel(level, Collections.emptySet()));
+        for (int nodeId = 1; nodeId <= nodes; nodeId++) {
+            apply(register(nodeId, 0, ""));
+        }
+    }
+
+    Command register(int nodeId, int maxReplicas, String rack) {
+        return Commands.registerNode(
+                new RegisteredNode(
+                        nodeId,
+                        new UUID(0, nodeId),
+                        new NodeAddress("n" + nodeId, 9401),
+                        new NodeAddress("n" + nodeId, 9501),
+                        maxReplicas,
+                        nodeId % 2 == 0 ? "" : "open files",
+                        rack),
+                level);
+    }
+
+    /** Records a command as a node proposes it. Some nodes have stale metadata, and some are of an earlier release. */
+    void apply(Command command) {
+        Command proposed = oneIn(4) ? command : proposer.apply(oneIn(8) ? stale : image(), command);
+        stale = oneIn(2) ? image() : stale;
+        log.apply(ByteString.copyFrom(MetadataCodec.encodeCommand(proposed, level))
+                .toByteArray());
+    }
+
+    /** Applies commands that would make the log too long or too slow, and records only the snapshot after them. */
+    void skipOver(Stream<Command> commands) {
+        commands.forEach(state()::apply);
+        log.restore(replica.snapshot());
+    }
+
+    MetadataState state() {
+        return replica.state();
+    }
+
+    MetadataImage image() {
+        return state().image();
+    }
+
+    boolean oneIn(int n) {
+        return random.nextInt(n) == 0;
+    }
+
+    /** The values must have a defined order, so that a recording can be repeated. */
+    <T> T pick(Collection<T> values) {
+        return List.copyOf(values).get(random.nextInt(values.size()));
+    }
+
+    @SafeVarargs
+    @SuppressWarnings("varargs")
+    final <T> T oneOf(T... values) {
+        return values[random.nextInt(values.length)];
+    }
+
+    /** Usually the id of a registered node. */
+    int node() {
+        return oneIn(12) || image().nodes().isEmpty()
+                ? random.nextInt(1, 9)
+                : pick(image().nodes().keySet());
+    }
+
+    /** Usually that many distinct, registered nodes. */
+    List<Integer> nodes(int count) {
+        List<Integer> nodes = new ArrayList<>(image().nodes().keySet());
+        Collections.shuffle(nodes, random);
+        nodes.subList(Math.min(Math.max(0, count), nodes.size()), nodes.size()).clear();
+        if (oneIn(15) && !nodes.isEmpty()) {
+            nodes.set(0, node());
+        }
+        return nodes;
+    }
+
+    /** Usually the id of an existing topic. */
+    UUID topicId() {
+        return oneIn(15) || image().topics().isEmpty()
+                ? MetadataFixture.topicId(random.nextInt(12))
+                : pick(image().topics().values()).id();
+    }
+}
