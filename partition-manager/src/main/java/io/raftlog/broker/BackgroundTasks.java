@@ -3,6 +3,7 @@ package io.raftlog.broker;
 import io.raftlog.broker.access.FirstAdmin;
 import io.raftlog.broker.access.NodeSecurity;
 import io.raftlog.broker.api.ServingGate;
+import io.raftlog.broker.cluster.MetadataComparison;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.leadership.LeaderBalancer;
 import io.raftlog.broker.cluster.leadership.RaftGroups;
@@ -30,6 +31,8 @@ import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.broker.storage.ReplicaCapacity;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.DigestMarker;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.LeaderPreference;
 import io.raftlog.metadata.MetadataImage;
@@ -46,6 +49,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -61,6 +65,7 @@ final class BackgroundTasks implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundTasks.class);
     private static final Duration RECONCILE_INTERVAL = Duration.ofSeconds(10);
     private static final Duration LEVEL_CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration DIGEST_POLL_INTERVAL = Duration.ofMillis(250);
     private static final Duration RECONCILE_BACKOFF = Duration.ofSeconds(1);
 
     /** A node that is not registered after this time joins elections anyway, because it may have the longest log. */
@@ -112,6 +117,7 @@ final class BackgroundTasks implements AutoCloseable {
         readiness.require(
                 () -> voterStatus.notices().stream().map(StatusNotice::message).findAny());
         add(watchImpairment(node, storage, consensus, readiness), Trait.NEEDS_REGISTRATION);
+        add(compareMetadata(node, consensus), Trait.NEEDS_REGISTRATION);
         add(watchCatchUp(node, storage, consensus, readiness), Trait.NEEDS_REGISTRATION, Trait.USES_FILES);
         this.registration = registration(node, storage, consensus, serving, replica, role);
         add(node.tasks().create("registration", registration::attempt));
@@ -130,6 +136,7 @@ final class BackgroundTasks implements AutoCloseable {
                         .find(partition)
                         .filter(leader -> !consensus.liveness().suspects(leader.nodeId()))
                         .isPresent(),
+                consensus.comparison()::mayDelete,
                 System::nanoTime);
         node.notices().add(reconciler::notices);
         add(
@@ -231,7 +238,11 @@ final class BackgroundTasks implements AutoCloseable {
                 System::nanoTime);
         node.notices().add(repair::notices);
         PlannerTask planner = new PlannerTask(
-                () -> consensus.metadata().leaderId() == nodeId, images::latest, repair, consensus.reports());
+                () -> consensus.metadata().leaderId() == nodeId
+                        && consensus.comparison().mayDelete(),
+                images::latest,
+                repair,
+                consensus.reports());
         add(
                 node.tasks().create("planner", planner::run),
                 Trait.NEEDS_REGISTRATION,
@@ -264,8 +275,41 @@ final class BackgroundTasks implements AutoCloseable {
                     liveness.quorumRoundTripMs(),
                     liveness.heard().stream().collect(Collectors.toMap(id -> id, liveness::conditionOf)),
                     consensus.metadata().leaderId(),
-                    consensus.freshness().lag().map(MetadataFreshness.Lag::age).orElse(Duration.ZERO)));
+                    consensus.freshness().lag().map(MetadataFreshness.Lag::age).orElse(Duration.ZERO),
+                    consensus.comparison().isOutvoted()));
             return Impairment.INTERVAL;
+        });
+    }
+
+    private PeriodicTask compareMetadata(NodeContext node, Consensus consensus) {
+        MetadataComparison comparison = consensus.comparison();
+        Liveness liveness = consensus.liveness();
+        node.notices().addFirst(comparison::notices);
+        return node.tasks().create("metadata-digest", () -> {
+            images.takeMarker().map(DigestMarker::digest).ifPresent(comparison::setOwn);
+            Set<Integer> voters = consensus.metadata().voters();
+            List<Integer> others =
+                    voters.stream().filter(id -> id != node.config().nodeId()).toList();
+            var now = new MetadataComparison.Observation(
+                    voters,
+                    others.stream().collect(Collectors.toMap(id -> id, liveness::metadataDigest)),
+                    // A node whose newest level is 1 runs 0.9.0. The level is 0 before its first heartbeat.
+                    others.stream()
+                            .filter(id -> !liveness.suspects(id) && liveness.newestLevel(id) != 1)
+                            .collect(Collectors.toSet()),
+                    consensus.metadata().leaderId() == node.config().nodeId(),
+                    images.index());
+            boolean held = !comparison.mayDelete();
+            if (comparison.update(now, System.nanoTime())) {
+                consensus
+                        .reports()
+                        .report(Commands.digestMarker(
+                                ThreadLocalRandom.current().nextLong() | 1));
+            }
+            if (held && comparison.mayDelete()) {
+                with(Trait.FOLLOWS_METADATA).forEach(PeriodicTask::wake);
+            }
+            return DIGEST_POLL_INTERVAL;
         });
     }
 

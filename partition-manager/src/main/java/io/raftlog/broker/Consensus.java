@@ -2,6 +2,7 @@ package io.raftlog.broker;
 
 import io.raftlog.broker.api.QuorumHandler;
 import io.raftlog.broker.cluster.KnownNodes;
+import io.raftlog.broker.cluster.MetadataComparison;
 import io.raftlog.broker.cluster.MetadataGroup;
 import io.raftlog.broker.cluster.NodeLevels;
 import io.raftlog.broker.cluster.feed.FeedReceiver;
@@ -72,6 +73,7 @@ record Consensus(
         VoterQueries voters,
         MembershipReports reports,
         MetadataFreshness freshness,
+        MetadataComparison comparison,
         QuarantinedReplicas quarantined,
         Liveness liveness,
         Impairment impairment,
@@ -131,6 +133,7 @@ record Consensus(
                 voters,
                 new MembershipReports(metadata, images),
                 freshness,
+                new MetadataComparison(config.nodeId()),
                 quarantined,
                 liveness,
                 new Impairment(config.nodeId()),

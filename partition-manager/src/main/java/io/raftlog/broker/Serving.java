@@ -248,6 +248,7 @@ record Serving(
                                 || consensus.impairment().reason().isPresent(),
                         node.clock().ownMillis(),
                         consensus.freshness().ownVersion(),
+                        consensus.comparison().own(),
                         new ReportedLeaders.Report(
                                 true,
                                 storage.replicas().led().epochs(),

@@ -37,7 +37,7 @@ public final class FeedLog {
 
     /** Whether observers need a command. They run no group coordinator, but its epoch decides transactions. */
     static boolean carries(Command command) {
-        return !command.hasBarrier() && !command.hasAppendGroupRecords();
+        return command.hasBarrier() ? command.getBarrier().getDigestId() != 0 : !command.hasAppendGroupRecords();
     }
 
     /** Records an applied command that observers need. */

@@ -5,13 +5,16 @@ import io.raftlog.metadata.v1.Command;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds this node's latest metadata image and transaction state. The node's replica of the metadata group or its copy as
@@ -41,6 +44,8 @@ public final class LatestMetadata {
 
     /** The index of the last Raft entry that is published. Written under {@link #publishing}. */
     private volatile long index = -1;
+
+    private final AtomicReference<@Nullable DigestMarker> marker = new AtomicReference<>();
 
     public MetadataImage latest() {
         return latest;
@@ -77,6 +82,15 @@ public final class LatestMetadata {
             waiter.reached().complete(null);
         }
         return waiter.reached();
+    }
+
+    /** Returns the latest marker that was applied since the last call; empty if there is none. */
+    public Optional<DigestMarker> takeMarker() {
+        return Optional.ofNullable(marker.getAndSet(null));
+    }
+
+    void mark(DigestMarker applied) {
+        marker.set(applied);
     }
 
     /** Applies the command of a Raft entry, and publishes the result unless a later entry is published. */

@@ -1,8 +1,10 @@
 package io.raftlog.metadata;
 
 import com.google.protobuf.ByteString;
+import io.raftlog.metadata.v1.Command;
 import io.raftlog.metadata.v1.FeedChanges;
 import io.raftlog.metadata.v1.FeedEntry;
+import io.raftlog.raft.EntryPosition;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -68,11 +70,14 @@ public final class MetadataCopy {
     }
 
     private void apply(FeedEntry entry, MetadataState current) {
-        images.apply(
-                entry.getIndex(),
-                current,
-                MetadataCodec.decodeCommand(entry.getCommand().asReadOnlyByteBuffer()));
+        Command command = MetadataCodec.decodeCommand(entry.getCommand().asReadOnlyByteBuffer());
+        images.apply(entry.getIndex(), current, command);
         index = entry.getIndex();
+        long digestId = command.getBarrier().getDigestId();
+        if (digestId != 0) {
+            // The feed has no terms, and a digest needs none.
+            images.mark(new DigestMarker(digestId, current.snapshot(new EntryPosition(0, index)), false));
+        }
         if (current.image().version() != entry.getVersion()) {
             throw new IllegalStateException("entry " + index + " leads to metadata version "
                     + current.image().version() + " on this node, and to " + entry.getVersion() + " on the voter");

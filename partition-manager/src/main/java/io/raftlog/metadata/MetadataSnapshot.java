@@ -23,6 +23,12 @@ record MetadataSnapshot(
         transactions = List.copyOf(transactions);
     }
 
+    /** The part of the state that observers have too. */
+    MetadataSnapshot withoutGroupRecords() {
+        return new MetadataSnapshot(
+                applied, image, new GroupLogImage(groups.epoch(), 0, List.of()), transactions, transactionSenders);
+    }
+
     /** Creates a snapshot without transactions. */
     MetadataSnapshot(EntryPosition applied, MetadataImage image, GroupLogImage groups) {
         this(applied, image, groups, List.of(), Map.of());

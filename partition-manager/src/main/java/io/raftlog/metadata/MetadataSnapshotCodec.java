@@ -48,6 +48,11 @@ final class MetadataSnapshotCodec {
     private MetadataSnapshotCodec() {}
 
     static ByteBuffer encode(MetadataSnapshot snapshot) {
+        return toProto(snapshot).toByteString().asReadOnlyByteBuffer();
+    }
+
+    /** Equal states give equal messages, except for the order of the group records. {@link DigestMarker} relies on that. */
+    static Snapshot toProto(MetadataSnapshot snapshot) {
         MetadataImage image = snapshot.image();
         Snapshot.Builder builder = Snapshot.newBuilder()
                 .setTerm(snapshot.applied().term())
@@ -75,7 +80,7 @@ final class MetadataSnapshotCodec {
         snapshot.transactionSenders()
                 .forEach((sender, number) -> builder.addTransactionSenders(
                         SnapshotTransactionSender.newBuilder().setSender(sender).setNumber(number)));
-        return builder.build().toByteString().asReadOnlyByteBuffer();
+        return builder.build();
     }
 
     /** Throws {@link IllegalArgumentException} for invalid content. */

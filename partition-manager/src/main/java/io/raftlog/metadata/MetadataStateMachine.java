@@ -128,9 +128,14 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         Command decoded = MetadataCodec.decodeCommand(command);
         MetadataReply reply = images.apply(position.index(), state, decoded);
         applied = position;
+        long digestId = decoded.getBarrier().getDigestId();
+        if (digestId != 0) {
+            images.mark(new DigestMarker(digestId, state.snapshot(position), true));
+        }
         RaftGroupHandle members = group;
         boolean awaited = state.image().version() != before
                 || reply instanceof MetadataReply.Transactions
+                || digestId != 0
                 || (decoded.hasBarrier() && mayHaveObservers());
         if (members != null && awaited) {
             members.announceCommit(position.index()); // Requests on other nodes wait for this change.
@@ -175,19 +180,10 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
 
     /** Returns the state for {@link MetadataCopy#install}; empty if no entry was applied yet. */
     public Optional<ByteString> observerState() {
-        MetadataSnapshot snapshot;
-        synchronized (this) {
-            if (applied == null) {
-                return Optional.empty();
-            }
-            snapshot = new MetadataSnapshot(
-                    applied,
-                    state.image(),
-                    new GroupLogImage(state.groupLogEpoch(), 0, List.of()),
-                    state.transactions().all(),
-                    state.transactionSenders());
-        }
-        return Optional.of(UnsafeByteOperations.unsafeWrap(MetadataSnapshotCodec.encode(snapshot)));
+        return snapshot()
+                .map(MetadataSnapshot::withoutGroupRecords)
+                .map(MetadataSnapshotCodec::encode)
+                .map(UnsafeByteOperations::unsafeWrap);
     }
 
     private boolean isApplied(EntryPosition position) {
@@ -208,14 +204,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     }
 
     synchronized Optional<MetadataSnapshot> snapshot() {
-        return applied == null
-                ? Optional.empty()
-                : Optional.of(new MetadataSnapshot(
-                        applied,
-                        state.image(),
-                        state.groupLog(),
-                        state.transactions().all(),
-                        state.transactionSenders()));
+        return Optional.ofNullable(applied).map(state::snapshot);
     }
 
     @Override

@@ -132,6 +132,11 @@ public enum ErrorCode {
             "The node has a slow disk or network, too little CPU time, a broken link or stale metadata, so other nodes lead in its place."),
     PORT_UNREACHABLE(4020, false, NO_REQUEST, "A node is unreachable at its advertised address."),
     COORDINATOR_FAILED(4021, false, NO_REQUEST, "The group coordinator failed to start."),
+    METADATA_DIVERGED(
+            4022,
+            false,
+            NO_REQUEST,
+            "The node's metadata differs from that of other nodes at the same index. The node deletes nothing meanwhile."),
     BUDGET_SCARCE(
             4025,
             false,

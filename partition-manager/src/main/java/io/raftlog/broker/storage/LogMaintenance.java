@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -32,6 +33,8 @@ public final class LogMaintenance implements AutoCloseable {
      * no longer refers to them.
      */
     private static final Duration DELETE_INTERVAL = Duration.ofSeconds(5);
+
+    private static final Duration HOLD_BACKOFF = Duration.ofMillis(200);
 
     /**
      * The memory for the keys of the partition that is being compacted, at 30 bytes per key. A partition with more keys
@@ -57,6 +60,7 @@ public final class LogMaintenance implements AutoCloseable {
      * @param busy supplies the partitions that have applied commands lately
      * @param clock determines the age of records
      * @param bulk the executor on which large batches are compacted
+     * @param mayDelete whether this node trusts its metadata; retention and compaction wait while it does not
      * @param reports receives the rebuild requests for damaged replicas
      */
     public LogMaintenance(
@@ -67,19 +71,22 @@ public final class LogMaintenance implements AutoCloseable {
             InstantSource clock,
             PeriodicTasks tasks,
             Executor bulk,
+            BooleanSupplier mayDelete,
             Consumer<Command> reports) {
         NodeConfig.Maintenance settings = config.maintenance();
         this.replicas = replicas;
         this.busy = busy;
         this.retention = new LogRetention(replicas::maintainer, LogPolicies.nodeDefaults(config), clock);
         this.retentionInterval = settings.retentionInterval();
-        this.retentionTask = tasks.create("retention", () -> retain(images.latest()));
+        this.retentionTask =
+                tasks.create("retention", () -> mayDelete.getAsBoolean() ? retain(images.latest()) : HOLD_BACKOFF);
         CompactionScheduler compactions = new CompactionScheduler(
                 replicas::maintainer,
                 () -> new LogCleaner(COMPACTION_MEMORY_BYTES, new Throttle(settings.compactionBytesPerSecond()), bulk),
                 settings.compactionInterval(),
                 clock);
-        this.compactionTask = tasks.create("compaction", () -> compactions.run(images.latest()));
+        this.compactionTask = tasks.create(
+                "compaction", () -> mayDelete.getAsBoolean() ? compactions.run(images.latest()) : HOLD_BACKOFF);
         this.scrub = new ReplicaScrubber(
                 config.nodeId(),
                 replicas::replicas,

@@ -104,6 +104,7 @@ final class HeartbeatReceiver implements AutoCloseable {
                 heartbeat.getDeclinesLeadership(),
                 heartbeat.getTimeMs(),
                 heartbeat.getMetadataVersion(),
+                heartbeat.getMetadataDigest(),
                 new ReportedLeaders.Report(first, epochs, inSync),
                 addresses(heartbeat.getKafkaAddressesMap()),
                 addresses(heartbeat.getClientAddressesMap()),

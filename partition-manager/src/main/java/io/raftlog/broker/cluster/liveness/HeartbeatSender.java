@@ -68,6 +68,7 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
                 .setDeclinesLeadership(beat.declinesLeadership())
                 .setTimeMs(beat.timeMs())
                 .setMetadataVersion(beat.metadataVersion())
+                .setMetadataDigest(beat.metadataDigest())
                 .setNewestLevel(beat.newestLevel())
                 .setProducerEviction(beat.producers().eviction())
                 .putAllThrottledHolders(beat.producers().throttled())

@@ -42,6 +42,7 @@ public final class Impairment {
      * @param peers the condition of each node whose heartbeats arrive
      * @param metadataLeader 0 if this node knows none
      * @param metadataLag for how long this node's metadata has been behind that of a peer
+     * @param metadataDiverged whether a majority of the voters has other metadata at the same index
      */
     public record Observation(
             long diskLatencyMs,
@@ -49,7 +50,8 @@ public final class Impairment {
             long quorumRoundTripMs,
             Map<Integer, NodeCondition> peers,
             int metadataLeader,
-            Duration metadataLag) {
+            Duration metadataLag,
+            boolean metadataDiverged) {
         private LongStream ofPeers(ToLongFunction<NodeCondition> value) {
             return peers.values().stream().mapToLong(value);
         }
@@ -143,6 +145,9 @@ public final class Impairment {
     }
 
     private static Optional<String> staleMetadata(Observation now) {
+        if (now.metadataDiverged()) {
+            return Optional.of("its metadata has diverged");
+        }
         if (now.metadataLeader() == 0 && now.peers().values().stream().anyMatch(NodeCondition::leadsMetadata)) {
             return Optional.of("the leader of the metadata group does not reach it");
         }

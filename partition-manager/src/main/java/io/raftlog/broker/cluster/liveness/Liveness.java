@@ -4,6 +4,7 @@ import io.raftlog.broker.cluster.liveness.FailureDetector.PendingPreVote;
 import io.raftlog.broker.config.LivenessSettings;
 import io.raftlog.broker.runtime.ProducerPressure;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.metadata.v1.MetadataDigest;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -251,6 +252,12 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     public int newestLevel(int node) {
         PeerLinks.Beat last = lastBeats.get(node);
         return last == null || suspects(node) ? 0 : last.newestLevel();
+    }
+
+    /** The latest digest of another node's metadata, also if the node is suspected; the default instance if it has sent none. */
+    public MetadataDigest metadataDigest(int node) {
+        PeerLinks.Beat last = lastBeats.get(node);
+        return last == null ? MetadataDigest.getDefaultInstance() : last.metadataDigest();
     }
 
     /** The highest pressure that any unsuspected node has announced. */

@@ -1,6 +1,7 @@
 package io.raftlog.broker.cluster.liveness;
 
 import io.raftlog.broker.runtime.ProducerPressure;
+import io.raftlog.metadata.v1.MetadataDigest;
 import io.raftlog.model.NodeAddress;
 import java.time.Duration;
 import java.util.Map;
@@ -20,6 +21,7 @@ public interface PeerLinks extends AutoCloseable {
      * @param declinesLeadership whether the node is not ready, its disk is full, or it is {@linkplain Impairment impaired}
      * @param timeMs the node's wall-clock time in milliseconds since the epoch; 0 if unknown
      * @param metadataVersion the version of the node's metadata
+     * @param metadataDigest the node's latest digest; the default instance if it has none
      * @param leads the partitions that the node leads
      * @param kafkaAddresses the advertised address of each of the node's Kafka listeners, by name
      * @param clientAddresses the same for the node's gRPC listeners
@@ -31,6 +33,7 @@ public interface PeerLinks extends AutoCloseable {
             boolean declinesLeadership,
             long timeMs,
             long metadataVersion,
+            MetadataDigest metadataDigest,
             ReportedLeaders.Report leads,
             Map<String, NodeAddress> kafkaAddresses,
             Map<String, NodeAddress> clientAddresses,

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -66,6 +67,7 @@ public final class ReplicaReconciler {
     private final NewReplicas newReplicas;
     private final Consumer<Command> reports;
     private final Predicate<PartitionId> hasLeader;
+    private final BooleanSupplier mayDelete;
     private final LongSupplier nanoTime;
     private final FullPass fullPass = new FullPass();
 
@@ -97,6 +99,7 @@ public final class ReplicaReconciler {
      * @param latest the current metadata
      * @param reports receives the commands that report the progress of replicas that are being added or removed
      * @param hasLeader whether another node leads a partition
+     * @param mayDelete whether this node trusts its metadata; deletions wait while it does not
      */
     public ReplicaReconciler(
             int nodeId,
@@ -107,7 +110,9 @@ public final class ReplicaReconciler {
             NewReplicas newReplicas,
             Consumer<Command> reports,
             Predicate<PartitionId> hasLeader,
+            BooleanSupplier mayDelete,
             LongSupplier nanoTime) {
+        this.mayDelete = mayDelete;
         this.hasLeader = hasLeader;
         this.nanoTime = nanoTime;
         this.nodeId = nodeId;
@@ -406,12 +411,15 @@ public final class ReplicaReconciler {
         }
     }
 
-    /** Closes a replica and deletes its files. Returns false if that failed. */
+    /** Closes a replica and deletes its files. Returns false if that failed, or has to wait. */
     private boolean delete(PartitionId id, String description) {
         return delete(id, description, Level.INFO);
     }
 
     private boolean delete(PartitionId id, String description, Level level) {
+        if (!mayDelete.getAsBoolean()) {
+            return false;
+        }
         try {
             replicas.retire(id);
             groups.remove(id.asUuid());

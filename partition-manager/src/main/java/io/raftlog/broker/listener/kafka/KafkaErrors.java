@@ -149,6 +149,7 @@ final class KafkaErrors {
                     NO_MAJORITY,
                     LISTENER_MISSING,
                     METADATA_BEHIND,
+                    METADATA_DIVERGED,
                     PORT_UNREACHABLE,
                     COORDINATOR_FAILED,
                     BUDGET_SCARCE,

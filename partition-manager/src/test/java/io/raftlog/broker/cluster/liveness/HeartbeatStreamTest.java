@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.broker.config.LivenessSettings;
 import io.raftlog.broker.runtime.PeerPorts;
 import io.raftlog.broker.runtime.ProducerPressure;
+import io.raftlog.metadata.v1.MetadataDigest;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.PeerPort;
@@ -56,6 +57,7 @@ class HeartbeatStreamTest {
                                 takesNoRecords.get(),
                                 timeMs.get(),
                                 metadataVersion.get(),
+                                MetadataDigest.getDefaultInstance(),
                                 new ReportedLeaders.Report(true, leads, Map.of()),
                                 Map.of(),
                                 Map.of(),

@@ -27,7 +27,8 @@ class ImpairmentTest {
         var peer = new NodeCondition(false, 1, 0, peersMs, false, Set.of(), Set.of());
 
         for (int i = 0; i < Impairment.STABLE_UPDATES; i++) {
-            impairment.update(new Impairment.Observation(1, 0, ownMs, Map.of(2, peer, 3, peer), 2, Duration.ZERO));
+            impairment.update(
+                    new Impairment.Observation(1, 0, ownMs, Map.of(2, peer, 3, peer), 2, Duration.ZERO, false));
         }
 
         assertThat(impairment.reason().isPresent()).isEqualTo(impaired);
@@ -103,7 +104,7 @@ class ImpairmentTest {
         Map<Integer, NodeCondition> peers =
                 Map.of(3, new NodeCondition(false, 1, peerMs, 0, false, Set.of(), Set.of()));
         for (int i = 0; i < times; i++) {
-            node.update(new Impairment.Observation(1, ownMs, 0, peers, 3, Duration.ZERO));
+            node.update(new Impairment.Observation(1, ownMs, 0, peers, 3, Duration.ZERO, false));
         }
     }
 
@@ -113,7 +114,7 @@ class ImpairmentTest {
 
     private void observe(int times, long diskLatencyMs, Map<Integer, NodeCondition> peers) {
         for (int i = 0; i < times; i++) {
-            impairment.update(new Impairment.Observation(diskLatencyMs, 0, 0, peers, 2, Duration.ZERO));
+            impairment.update(new Impairment.Observation(diskLatencyMs, 0, 0, peers, 2, Duration.ZERO, false));
         }
     }
 }

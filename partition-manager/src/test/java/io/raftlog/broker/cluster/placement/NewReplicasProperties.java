@@ -91,6 +91,7 @@ class NewReplicasProperties {
                     new NewReplicas(new LocalDisk(), file),
                     reports::add,
                     partition -> true,
+                    () -> true,
                     () -> nowNanos);
         }
 

@@ -51,6 +51,7 @@ class ReplicaReconcilerTest {
     private Path folder;
 
     private ReplicaReconciler reconciler;
+    private boolean mayDelete = true;
     private long nowNanos;
 
     @BeforeEach
@@ -64,6 +65,7 @@ class ReplicaReconcilerTest {
                 new NewReplicas(new LocalDisk(), folder.resolve("new")),
                 reports::add,
                 partition -> true,
+                () -> mayDelete,
                 () -> nowNanos);
     }
 
@@ -122,6 +124,22 @@ class ReplicaReconcilerTest {
 
         assertThat(groups.members).isEmpty();
         assertThat(files.serving).isEmpty();
+        assertThat(files.discarded).containsExactly(orders.partitionId(0));
+    }
+
+    @Test
+    void nothingIsDeletedWhileTheMetadataIsNotTrusted() {
+        RegisteredTopic orders = metadata.create("orders", 1, 1);
+        reconciler.reconcile(metadata.image());
+        metadata.delete("orders");
+
+        mayDelete = false;
+        reconciler.reconcile(metadata.image());
+        assertThat(files.discarded).isEmpty();
+        assertThat(reconciler.notices()).isEmpty();
+
+        mayDelete = true;
+        reconciler.reconcile(metadata.image());
         assertThat(files.discarded).containsExactly(orders.partitionId(0));
     }
 

@@ -21,6 +21,7 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.ProducerPressure;
+import io.raftlog.metadata.v1.MetadataDigest;
 import io.raftlog.model.NodeAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -86,6 +87,7 @@ final class MemoryBackend {
                         false,
                         0,
                         1,
+                        MetadataDigest.getDefaultInstance(),
                         new ReportedLeaders.Report(true, Map.of(), Map.of()),
                         Map.of(NodeConfig.Listener.DEFAULT, new NodeAddress("127.0.0.1", 9093)),
                         Map.of(),
