@@ -159,8 +159,23 @@ final class PartitionMirror {
         } else if (end < queuedEnd || start < trimOffset(end)) {
             append();
         } else if (!stopReason.isEmpty()) {
-            stop(stopReason);
+            stopUnlessOvertaken();
         }
+    }
+
+    /** Another mirror may have copied the offsets at which this one would stop, so the target's end offset is read again. */
+    private void stopUnlessOvertaken() {
+        if (!writable) {
+            stop(stopReason); // Only producers move this end offset.
+            return;
+        }
+        send(context.target().endOffset(id), actual -> {
+            if (actual == end) {
+                stop(stopReason);
+            } else {
+                forget();
+            }
+        });
     }
 
     void stop(String reason) {
@@ -289,7 +304,7 @@ final class PartitionMirror {
 
     /** Takes the result of a fetch, unless the position has changed since. */
     void fetched(long offset, List<Span> fetched) {
-        if (offset != position) {
+        if (isObsolete(offset)) {
             return;
         }
         List<Span> spans = BatchRewriter.merged(fetched);
@@ -305,6 +320,10 @@ final class PartitionMirror {
                 advance(span.nextOffset());
             }
         }
+    }
+
+    private boolean isObsolete(long offset) {
+        return offset != position;
     }
 
     private boolean matchesTail(Span span) {

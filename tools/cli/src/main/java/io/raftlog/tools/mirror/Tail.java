@@ -28,7 +28,7 @@ final class Tail {
     /** The search for a batch with records gives up after this many gaps, and then only the gaps are compared. */
     private static final int MAX_READS = 8;
 
-    private final long from;
+    private long from;
     private final long end;
     private final boolean isEmptyLog;
 
@@ -102,8 +102,9 @@ final class Tail {
         return isEmptyLog;
     }
 
-    /** Leaves out the records that the source has deleted. */
+    /** Leaves out the records that the source has deleted. Its first batch may still contain them. */
     void forgetBelow(long offset) {
+        from = Math.max(from, offset);
         hashes.headMap(offset).clear();
     }
 
