@@ -15,6 +15,7 @@ import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import io.raftlog.tools.mirror.AccessCopy;
 import io.raftlog.tools.mirror.Mirror;
+import io.raftlog.tools.mirror.MirrorClock;
 import io.raftlog.tools.mirror.Promotion;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.TopicPlan;
@@ -265,7 +266,9 @@ public final class Restore {
                     mirror.catchUp(refusals).stream()
                             .filter(plan -> plan.action() == TopicPlan.Action.FOLLOW)
                             .map(TopicPlan::name)
-                            .toList());
+                            .toList(),
+                    MirrorClock.SYSTEM,
+                    listener);
         }
         refusals.throwIfAny(
                 "the backup is restored, except for these parts",

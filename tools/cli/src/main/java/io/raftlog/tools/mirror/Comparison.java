@@ -106,17 +106,20 @@ public final class Comparison {
     private final Source source;
     private final Readers sourceReaders;
     private final Duration catchUpTimeout;
+    private final MirrorClock clock;
     private final Set<String> differences = new ConcurrentSkipListSet<>();
     private final Set<String> notes = new ConcurrentSkipListSet<>();
     private final AtomicLong records = new AtomicLong();
 
     /** @param catchUpTimeout how long the target may make no progress towards the source's offsets */
-    public Comparison(RaftlogClient client, Source source, Readers sourceReaders, Duration catchUpTimeout) {
+    public Comparison(
+            RaftlogClient client, Source source, Readers sourceReaders, Duration catchUpTimeout, MirrorClock clock) {
         this.client = client;
         this.copies = client.admin().copies();
         this.source = source;
         this.sourceReaders = sourceReaders;
         this.catchUpTimeout = catchUpTimeout;
+        this.clock = clock;
     }
 
     /** @param overrides the settings that the mirror was told to change */
@@ -196,12 +199,12 @@ public final class Comparison {
     }
 
     private void awaitZero(Callable<Long> missing) throws Exception {
-        long advancedNanos = System.nanoTime();
+        long advancedNanos = clock.nanoTime();
         long last = missing.call();
-        while (last > 0 && System.nanoTime() - advancedNanos < catchUpTimeout.toNanos()) {
-            Thread.sleep(POLL_TIMEOUT.toMillis());
+        while (last > 0 && clock.nanoTime() - advancedNanos < catchUpTimeout.toNanos()) {
+            clock.sleep(POLL_TIMEOUT);
             long now = missing.call();
-            advancedNanos = now < last ? System.nanoTime() : advancedNanos;
+            advancedNanos = now < last ? clock.nanoTime() : advancedNanos;
             last = now;
         }
     }
@@ -345,7 +348,7 @@ public final class Comparison {
     }
 
     /** The records of a reader below an offset. */
-    private static final class Cursor {
+    private final class Cursor {
         private final TopicPartition partition;
         private final Reader reader;
         private final long end;
@@ -359,12 +362,12 @@ public final class Comparison {
 
         /** The offset of the next record; at least the end if there is none. */
         long offset() {
-            long advancedNanos = System.nanoTime();
+            long advancedNanos = clock.nanoTime();
             while (rows.isEmpty() && reader.position() < end) {
                 long position = reader.position();
                 rows.addAll(reader.poll());
-                advancedNanos = reader.position() > position ? System.nanoTime() : advancedNanos;
-                if (System.nanoTime() - advancedNanos > READ_TIMEOUT.toNanos()) {
+                advancedNanos = reader.position() > position ? clock.nanoTime() : advancedNanos;
+                if (clock.nanoTime() - advancedNanos > READ_TIMEOUT.toNanos()) {
                     throw CommandFailure.of(ErrorCode.TIMED_OUT, partition + " cannot be read at offset " + position);
                 }
             }

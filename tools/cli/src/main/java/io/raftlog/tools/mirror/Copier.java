@@ -3,7 +3,6 @@ package io.raftlog.tools.mirror;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +27,7 @@ final class Copier implements Executor, AutoCloseable {
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Fetcher fetcher;
-    private final InstantSource clock;
+    private final MirrorClock clock;
     private final long bytesPerSecond;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final Thread thread = DaemonThreads.create("raftlog-mirror", this::run);
@@ -36,15 +35,16 @@ final class Copier implements Executor, AutoCloseable {
     /** By the partition's name on the source. One that got records moves to the end, so that none starves (KIP-74). */
     private final Map<TopicPartition, PartitionMirror> partitions = new LinkedHashMap<>();
 
-    private long throttledUntilNanos = System.nanoTime();
+    private long throttledUntilNanos;
     private volatile boolean closed;
     private volatile @Nullable Throwable failure;
 
     /** @param bytesPerSecond the limit on the rate of fetches; 0 for none */
-    Copier(Fetcher fetcher, InstantSource clock, long bytesPerSecond) {
+    Copier(Fetcher fetcher, MirrorClock clock, long bytesPerSecond) {
         this.fetcher = fetcher;
         this.clock = clock;
         this.bytesPerSecond = bytesPerSecond;
+        this.throttledUntilNanos = clock.nanoTime();
     }
 
     void start() {
@@ -76,14 +76,19 @@ final class Copier implements Executor, AutoCloseable {
     private void run() {
         try (fetcher) {
             while (!closed) {
-                for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
-                    task.run();
-                }
-                poll().forEach(this::deliver);
+                runOnce();
             }
         } catch (InterruptedException | RuntimeException | Error e) {
             failure = e;
         }
+    }
+
+    /** Runs the pending tasks and one fetch. Only the copier's thread may call this, once it is started. */
+    void runOnce() throws InterruptedException {
+        for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
+            task.run();
+        }
+        poll().forEach(this::deliver);
     }
 
     private List<Fetcher.Result> poll() throws InterruptedException {
@@ -99,7 +104,7 @@ final class Copier implements Executor, AutoCloseable {
             position.ifPresent(offset -> offsets.put(each.getKey(), offset));
             moreSoon |= position.isEmpty() && !partition.status().stopped();
         }
-        boolean paused = bufferedBytes >= MAX_BUFFERED_BYTES || throttledUntilNanos - System.nanoTime() > 0;
+        boolean paused = bufferedBytes >= MAX_BUFFERED_BYTES || throttledUntilNanos - clock.nanoTime() > 0;
         int maxBytes =
                 (int) (bytesPerSecond == 0 ? MAX_FETCH_BYTES : Math.min(MAX_FETCH_BYTES, bytesPerSecond / 4 + 1));
         return fetcher.poll(paused ? Map.of() : offsets, maxBytes, moreSoon, POLL_TIMEOUT);
@@ -129,7 +134,7 @@ final class Copier implements Executor, AutoCloseable {
                             : 0)
                     .sum();
             // An idle time earns a burst of at most a second.
-            throttledUntilNanos = Math.max(throttledUntilNanos, System.nanoTime() - SECOND_NANOS)
+            throttledUntilNanos = Math.max(throttledUntilNanos, clock.nanoTime() - SECOND_NANOS)
                     + bytes * SECOND_NANOS / bytesPerSecond;
         }
     }

@@ -13,7 +13,6 @@ import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.topic.MirrorStatus;
 import io.raftlog.tools.mirror.TopicPlan.Action;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -26,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -140,7 +138,7 @@ public final class Mirror implements AutoCloseable {
     private final Source source;
     private final Options options;
     private final Listener listener;
-    private final InstantSource clock = InstantSource.system();
+    private final MirrorClock clock;
     private final TopicSync topicSync;
     private final GroupSync groupSync;
     private final Copier copier;
@@ -165,6 +163,12 @@ public final class Mirror implements AutoCloseable {
     private @Nullable Checkpoint pending;
 
     public Mirror(RaftlogClient client, Source source, Options options, Listener listener) {
+        this(client, source, options, listener, MirrorClock.SYSTEM);
+        copier.start();
+    }
+
+    /** Starts no thread, so that a simulation can run the {@link #copier} while its clock sleeps. */
+    Mirror(RaftlogClient client, Source source, Options options, Listener listener, MirrorClock clock) {
         if (source.isLive() && source.id().equals(client.clusterId())) {
             throw CommandFailure.usage(
                     "the source and the target are both the cluster " + source.id(),
@@ -174,13 +178,25 @@ public final class Mirror implements AutoCloseable {
         this.source = source;
         this.options = options;
         this.listener = listener;
+        this.clock = clock;
         this.existing = options.existing();
         this.topicSync = new TopicSync(client, source.id(), options);
         this.groupSync = new GroupSync(client, source.isLive());
         this.copier = new Copier(source.fetcher(), clock, options.bytesPerSecond());
         this.context = new PartitionMirror.Context(
                 client.admin().copies(), copier, clock, new Semaphore(MAX_TAIL_READS), options, listener);
-        copier.start();
+    }
+
+    Copier copier() {
+        return copier;
+    }
+
+    Listener listener() {
+        return listener;
+    }
+
+    MirrorClock clock() {
+        return clock;
     }
 
     /** Changes nothing. {@code refusals} gets what the source does not give, and what the target does not take. */
@@ -235,7 +251,7 @@ public final class Mirror implements AutoCloseable {
      */
     public void follow(Task task) throws Exception {
         while (true) {
-            long beganNanos = System.nanoTime();
+            long beganNanos = clock.nanoTime();
             var refusals = new Refusals();
             String failure = attempt(() -> round(task, refusals));
             refusals.lines().forEach(this::warn);
@@ -244,8 +260,8 @@ public final class Mirror implements AutoCloseable {
             warned = warnings;
             warnings = new HashSet<>();
             // A round over a large source takes long, and must not keep that source busy.
-            long pauseNanos = Math.min(MAX_ROUND_PAUSE.toNanos(), System.nanoTime() - beganNanos);
-            TimeUnit.NANOSECONDS.sleep(Math.max(pauseNanos, ROUND_INTERVAL.toNanos() - pauseNanos));
+            long pauseNanos = Math.min(MAX_ROUND_PAUSE.toNanos(), clock.nanoTime() - beganNanos);
+            clock.sleep(Duration.ofNanos(Math.max(pauseNanos, ROUND_INTERVAL.toNanos() - pauseNanos)));
         }
     }
 
@@ -269,9 +285,9 @@ public final class Mirror implements AutoCloseable {
 
     private void round(Task task, Refusals refusals) throws Exception {
         Checkpoint latest = observe(refusals);
-        long deadline = System.nanoTime() + SYNC_TIMEOUT.toNanos();
-        while (!hasReached(latest) && deadline - System.nanoTime() > 0) {
-            Thread.sleep(POLL_INTERVAL.toMillis());
+        long deadline = clock.nanoTime() + SYNC_TIMEOUT.toNanos();
+        while (!hasReached(latest) && deadline - clock.nanoTime() > 0) {
+            clock.sleep(POLL_INTERVAL);
         }
         partitions.values().forEach(MirroredPartition::advance);
         if (hasReached(latest)) {
@@ -474,15 +490,15 @@ public final class Mirror implements AutoCloseable {
             throw CommandFailure.of(
                     ErrorCode.UNREACHABLE, "the source has no leader for " + names(unavailable(checkpoint)));
         }
-        long observedNanos = System.nanoTime();
+        long observedNanos = clock.nanoTime();
         long advancedNanos = observedNanos;
         Progress last = progress(false);
-        while (!hasReached(checkpoint) && System.nanoTime() - advancedNanos < STALL_TIMEOUT.toNanos()) {
-            Thread.sleep(POLL_INTERVAL.toMillis());
-            if (System.nanoTime() - observedNanos > ROUND_INTERVAL.toNanos()) {
+        while (!hasReached(checkpoint) && clock.nanoTime() - advancedNanos < STALL_TIMEOUT.toNanos()) {
+            clock.sleep(POLL_INTERVAL);
+            if (clock.nanoTime() - observedNanos > ROUND_INTERVAL.toNanos()) {
                 // Only a further round notices that the source has deleted or lost records.
                 observe(new Refusals());
-                observedNanos = System.nanoTime();
+                observedNanos = clock.nanoTime();
                 advancedNanos = progress(false).copied() > last.copied() ? observedNanos : advancedNanos;
                 last = progress(false);
                 listener.onProgress(last);

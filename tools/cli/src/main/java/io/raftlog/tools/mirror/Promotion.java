@@ -15,7 +15,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** Ends the mirroring of topics, so that they take the records of producers. */
@@ -43,7 +42,7 @@ public final class Promotion {
             throws Exception {
         Mirror.Checkpoint first = mirror.observe(new Refusals());
         for (int attempt = 1; ; attempt++) {
-            Thread.sleep(QUIET_PERIOD.toMillis());
+            mirror.clock().sleep(QUIET_PERIOD);
             var refusals = new Refusals();
             Mirror.Checkpoint last = mirror.observe(new Refusals());
             Set<String> missing = new TreeSet<>(topics);
@@ -60,7 +59,7 @@ public final class Promotion {
                 if (busy.isEmpty()) {
                     // The last report lets a running mirror tell later writes to the source.
                     mirror.report("");
-                    unmark(target, complete.stream().map(TopicPlan::name).toList());
+                    unmark(target, complete.stream().map(TopicPlan::name).toList(), mirror.clock(), mirror.listener());
                     return ends(last);
                 }
             }
@@ -106,8 +105,9 @@ public final class Promotion {
                         "wait until it has timed out, or abort it there, and run this again"));
     }
 
-    /** Promotes topics as they are. Returns when every node that responds takes their producers. */
-    public static void unmark(Admin target, List<String> topics) throws Exception {
+    /** Promotes topics as they are. Returns when every node that responds takes their producers, or after a timeout with a warning. */
+    public static void unmark(Admin target, List<String> topics, MirrorClock clock, Mirror.Listener listener)
+            throws Exception {
         if (topics.isEmpty()) {
             return;
         }
@@ -118,17 +118,30 @@ public final class Promotion {
                 topic -> target.alterTopic(TopicChange.of(topic).withoutConfig(TopicConfigs.MIRROR_SOURCE)));
         refusals.throwIfAny("these topics are not promoted, but the others are");
         // A producer does not retry after a node with older metadata has refused it.
-        long version = metadataVersions(target).max().orElse(0);
-        long deadline = System.nanoTime() + METADATA_TIMEOUT.toNanos();
-        while (metadataVersions(target).anyMatch(each -> each < version) && deadline - System.nanoTime() > 0) {
-            Thread.sleep(POLL_INTERVAL.toMillis());
+        long version =
+                readyNodes(target).mapToLong(NodeStatus::metadataVersion).max().orElse(0);
+        long deadline = clock.nanoTime() + METADATA_TIMEOUT.toNanos();
+        List<Integer> behind = nodesBehind(target, version);
+        while (!behind.isEmpty() && deadline - clock.nanoTime() > 0) {
+            clock.sleep(POLL_INTERVAL);
+            behind = nodesBehind(target, version);
+        }
+        if (!behind.isEmpty()) {
+            listener.warn("these nodes have older metadata, and may still refuse producers: " + Mirror.names(behind)
+                    + "; see:  raftlog cluster health");
         }
     }
 
-    private static LongStream metadataVersions(Admin target) throws Exception {
+    private static List<Integer> nodesBehind(Admin target, long version) throws Exception {
+        return readyNodes(target)
+                .filter(node -> node.metadataVersion() < version)
+                .map(NodeStatus::nodeId)
+                .toList();
+    }
+
+    private static Stream<NodeStatus> readyNodes(Admin target) throws Exception {
         return Workers.await(target.describeCluster()).nodes().stream()
                 .flatMap(node -> node.status().stream())
-                .filter(NodeStatus::ready)
-                .mapToLong(NodeStatus::metadataVersion);
+                .filter(NodeStatus::ready);
     }
 }

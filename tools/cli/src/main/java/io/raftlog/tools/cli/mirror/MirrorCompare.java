@@ -5,6 +5,7 @@ import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.kafka.KafkaSource;
 import io.raftlog.tools.mirror.AccessSync;
 import io.raftlog.tools.mirror.Comparison;
+import io.raftlog.tools.mirror.MirrorClock;
 import io.raftlog.tools.mirror.Refusals;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -36,8 +37,8 @@ final class MirrorCompare extends SourceSubcommand {
     ExitCode run(KafkaSource source) throws Exception {
         requireTopics(source);
         var refusals = new Refusals();
-        Comparison.Result records =
-                new Comparison(client(), source, source, CATCH_UP_TIMEOUT).run(Set.copyOf(topics), configs, refusals);
+        Comparison.Result records = new Comparison(client(), source, source, CATCH_UP_TIMEOUT, MirrorClock.SYSTEM)
+                .run(Set.copyOf(topics), configs, refusals);
         List<String> differences = new ArrayList<>(records.differences());
         List<String> notes = new ArrayList<>(records.notes());
         if (withAcls) {

@@ -10,6 +10,7 @@ import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.admin.topic.MirrorStatus;
 import io.raftlog.tools.kafka.KafkaSource;
 import io.raftlog.tools.mirror.Mirror;
+import io.raftlog.tools.mirror.MirrorClock;
 import io.raftlog.tools.mirror.Promotion;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Source;
@@ -95,7 +96,7 @@ final class MirrorPromote extends SourceSubcommand {
         }
         List<MirrorLag> lags = lagsOf(mirrored);
         if (apply) {
-            Promotion.unmark(admin(), mirrored.stream().map(Topic::name).toList());
+            Promotion.unmark(admin(), mirrored.stream().map(Topic::name).toList(), MirrorClock.SYSTEM, this::say);
         }
         List<String> notes = new ArrayList<>(List.of(
                 "the lag is the last known one; what the source has taken in that time is missing here",

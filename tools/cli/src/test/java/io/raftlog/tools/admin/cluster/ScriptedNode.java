@@ -34,6 +34,8 @@ public final class ScriptedNode {
     private String rack = "";
     private boolean voter = true;
     private boolean silent;
+    private boolean ready = true;
+    private long metadataVersion = 40;
 
     private ScriptedNode(int id) {
         this.id = id;
@@ -68,6 +70,16 @@ public final class ScriptedNode {
 
     public ScriptedNode silent(boolean silent) {
         this.silent = silent;
+        return this;
+    }
+
+    public ScriptedNode starting() {
+        ready = false;
+        return this;
+    }
+
+    public ScriptedNode metadataVersion(long version) {
+        metadataVersion = version;
         return this;
     }
 
@@ -141,7 +153,7 @@ public final class ScriptedNode {
                 "0.1.0",
                 Duration.ofHours(1),
                 4711,
-                true,
+                ready,
                 OptionalInt.empty(),
                 replicas,
                 List.of(),
@@ -151,7 +163,7 @@ public final class ScriptedNode {
                 1,
                 1 << 30,
                 "17.0.15",
-                40,
+                metadataVersion,
                 metadata,
                 elections,
                 new NodeStatus.Disk(1 << 20, 1 << 30));

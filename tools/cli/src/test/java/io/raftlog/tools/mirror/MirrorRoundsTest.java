@@ -1,0 +1,82 @@
+package io.raftlog.tools.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tools.admin.output.CommandFailure;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The source has a group that has read {@code input} and written {@code output}. */
+class MirrorRoundsTest {
+    private static final TopicPartition INPUT = new TopicPartition("input", 0);
+    private static final TopicPartition OUTPUT = new TopicPartition("output", 0);
+    private static final Duration SOME_ROUNDS = Duration.ofSeconds(10);
+
+    private final MirrorSimulation run = new MirrorSimulation();
+    private final Mirror mirror = run.newMirror(Mirror.Options.DEFAULT);
+
+    @BeforeEach
+    void write() {
+        run.source.create("input", 1);
+        run.source.create("output", 1);
+        run.source.log(INPUT).write(10);
+        run.source.log(OUTPUT).write(10);
+        run.source.commit("billing", INPUT, 7);
+    }
+
+    @Test
+    void aGroupIsNeverAheadOfItsOutputAndFollowsAReset() throws Exception {
+        run.source.stalled.add(OUTPUT);
+        run.follow(mirror, SOME_ROUNDS);
+        assertThat(run.target.committed("billing", INPUT))
+                .as("offsets before the records")
+                .isEmpty();
+
+        run.source.stalled.clear();
+        run.follow(mirror, SOME_ROUNDS);
+        assertThat(run.target.committed("billing", INPUT)).contains(7L);
+
+        run.source.commit("billing", INPUT, 3);
+        run.follow(mirror, SOME_ROUNDS);
+        assertThat(run.target.committed("billing", INPUT)).contains(3L);
+    }
+
+    @Test
+    void aSourceThatDoesNotRespondIsReportedOnceAndAskedEveryTwoSeconds() throws Exception {
+        run.beforeStep = step -> {
+            if (step.equals("source.groups")) {
+                throw CommandFailure.of(ErrorCode.UNREACHABLE, "the source does not respond");
+            }
+        };
+
+        run.follow(mirror, SOME_ROUNDS);
+
+        assertThat(run.warnings).containsExactly("the source does not respond; retrying");
+        assertThat(Collections.frequency(run.steps, "source.groups")).isEqualTo(5);
+        run.beforeStep = step -> {};
+        run.follow(mirror, SOME_ROUNDS);
+        assertThat(run.target.log(OUTPUT).records())
+                .isEqualTo(run.source.log(OUTPUT).records());
+    }
+
+    @Test
+    void aComparisonGivesUpOnACopyThatDoesNotAdvance() throws Exception {
+        run.source.stalled.add(OUTPUT);
+        run.follow(mirror, SOME_ROUNDS);
+        Comparison.Readers none = (partition, offset) -> {
+            throw new AssertionError("no offset is on both sides");
+        };
+
+        Comparison.Result result = new Comparison(run.target.client(), run.source, none, Duration.ofSeconds(30), run)
+                .run(Set.of("output"), Map.of(), new Refusals());
+
+        assertThat(result.differences())
+                .containsExactly("output/0 ends at offset 10 on the source, and at 0 on the target");
+    }
+}
