@@ -37,6 +37,18 @@ final class QueueMutants {
                             PURE,
                             "the delivery count")),
             new Mutant(
+                    "M41-dead",
+                    "a worker may accept a dead record",
+                    List.of(in(PARTITION + "queue.LedQueue", "holds")
+                            .calls(PARTITION + "queue.Ranges", "within")
+                            .becomes(PARTITION + "queue.QueueBugs#noRanges")),
+                    new Detector(
+                            RAFT_LOG,
+                            PARTITION + "queue.QueueProperties",
+                            "aQueueDoesWhatTheModelAllows",
+                            PURE,
+                            "the refusal of .*ACCEPT")),
+            new Mutant(
                     "M41-aborted",
                     "an aborted record is delivered",
                     List.of(in(PARTITION + "QueueBatches", "recordsOf")

@@ -1,5 +1,6 @@
 package io.raftlog.partition.queue;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** The replacement code of the queues' mutants. */
@@ -8,6 +9,10 @@ public final class QueueBugs {
 
     public static CompletableFuture<Void> completed(CompletableFuture<Void> commit) {
         return CompletableFuture.completedFuture(null);
+    }
+
+    static <V> List<Ranges.Range<V>> noRanges(Ranges<V> ranges, long first, long end) {
+        return List.of();
     }
 
     static QueueState.Progress deliveredOnce(QueueState.Progress progress) {

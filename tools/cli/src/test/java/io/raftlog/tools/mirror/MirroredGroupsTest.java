@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
-import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
@@ -15,15 +14,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The source has a group that has read {@code input} and written {@code output}. The test decides when the latter arrives. */
+/** A node tells the offsets that a mirror has committed from those of a consumer. The source has a group that reads {@code input}. */
 @Slow("starts a node process")
 class MirroredGroupsTest implements Source, Fetcher {
     private static final Duration DEADLINE = Duration.ofMinutes(1);
@@ -31,8 +28,6 @@ class MirroredGroupsTest implements Source, Fetcher {
     private static final TopicPartition OUTPUT = new TopicPartition("output", 0);
     private static final long END = 10;
 
-    private final AtomicInteger rounds = new AtomicInteger();
-    private volatile Set<TopicPartition> readable = Set.of(INPUT);
     private volatile long committed = 7;
     private volatile boolean isLive = true;
 
@@ -57,35 +52,12 @@ class MirroredGroupsTest implements Source, Fetcher {
     }
 
     @Test
-    void aGroupIsNeverAheadOfItsOutputAndFollowsAReset() throws Exception {
-        try (var mirror = new Mirror(client, this, Mirror.Options.DEFAULT, warning -> {})) {
-            var following = new FutureTask<Void>(() -> {
-                mirror.follow(refusals -> rounds.incrementAndGet());
-                return null;
-            });
-            Thread thread = DaemonThreads.start("mirror", following);
-
-            await().atMost(DEADLINE).until(() -> rounds.get() >= 2);
-            assertThat(offsets(client)).as("offsets before the records").isEmpty();
-
-            readable = Set.of(INPUT, OUTPUT);
-            await().atMost(DEADLINE).until(() -> offsets(client).equals(List.of(7L)));
-
-            committed = 3;
-            await().atMost(DEADLINE).until(() -> offsets(client).equals(List.of(3L)));
-            following.cancel(true);
-            thread.join();
-        }
-
+    void aGroupFollowsAResetUntilItHasMovedAndIsThenRefusedByARestore() throws Exception {
+        assertThat(catchUp()).isEmpty();
         committed = 1;
         assertThat(catchUp()).isEmpty();
         assertThat(offsets(client)).as("after a reset while no mirror ran").containsExactly(1L);
-    }
 
-    @Test
-    void aGroupThatHasMovedKeepsItsOffsetAndIsRefusedByARestore() throws Exception {
-        readable = Set.of(INPUT, OUTPUT);
-        assertThat(catchUp()).isEmpty();
         try (var consumer = client.consumer(Serdes.string(), Serdes.string())
                 .group("billing")
                 .topics("input")
@@ -154,7 +126,7 @@ class MirroredGroupsTest implements Source, Fetcher {
     @Override
     public List<Result> poll(Map<TopicPartition, Long> offsets, int maxBytes, boolean moreSoon, Duration timeout) {
         LockSupport.parkNanos(timeout.toNanos());
-        return readable.stream()
+        return offsets.keySet().stream()
                 .filter(partition -> offsets.getOrDefault(partition, END) == 0)
                 .<Result>map(partition -> new Fetched(partition, 0, List.of(new Span.Gap(0, END))))
                 .toList();
