@@ -29,6 +29,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -93,7 +94,7 @@ class MirrorTest {
     }
 
     @Test
-    void aConsumerGetsTheSameRecordsAtTheSameOffsetsWhileTwoMirrorsRaceAndOneIsKilled() throws Exception {
+    void aConsumerGetsTheSameRecordsAtTheSameOffsetsWhileTwoMirrorsRaceAndAfterThePromotion() throws Exception {
         create("codecs", 2, Map.of());
         create("stamped", 1, Map.of("message.timestamp.type", "LogAppendTime"));
         create("payments", 2, Map.of());
@@ -129,6 +130,8 @@ class MirrorTest {
         first.kill();
         writeTransactions("payments");
 
+        // The quiet period passes during the checks, which the promotion of one topic does not affect.
+        Commands.Command promotion = commands.start("mirror promote --apply" + from("payments"));
         assertThat(commands.run("mirror compare" + topics)).startsWith("equal");
         for (String topic : List.of("codecs", "stamped", "payments")) {
             assertThat(raftlog.rows(topic)).as(topic).isNotEmpty().isEqualTo(kafka.rows(topic));
@@ -151,6 +154,21 @@ class MirrorTest {
             assertThatThrownBy(producer.send(new ProducerRecord<>("codecs", "foreign"))::get)
                     .hasCauseInstanceOf(PolicyViolationException.class)
                     .hasMessageContaining("raftlog mirror promote");
+        }
+
+        assertThat(promotion.exitCode()).as(promotion.printed()).isZero();
+        var payments = new TopicPartition("payments", 1);
+        long end = admin.listOffsets(Map.of(payments, OffsetSpec.latest()))
+                .partitionResult(payments)
+                .get()
+                .offset();
+        assertThat(promotion.printed()).contains("promoted 1 topic").containsPattern("payments +\\d+ " + end + "\n");
+        assertThat(raftlog.rows("payments")).isEqualTo(kafka.rows("payments"));
+        try (KafkaProducer<String, String> producer = raftlog.producer()) {
+            assertThat(producer.send(new ProducerRecord<>("payments", 1, "key", "mine"))
+                            .get()
+                            .offset())
+                    .isEqualTo(end);
         }
     }
 
