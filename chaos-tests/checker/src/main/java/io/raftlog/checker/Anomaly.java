@@ -37,7 +37,7 @@ public enum Anomaly {
     NONMONOTONIC_SEND("nonmonotonic-send", "a producer's later send got a lower offset than an earlier one"),
     OVERTAKEN_SEND("overtaken-send", "a leader rejected a request, and appended a later one of the same connection"),
     ZOMBIE_COMMIT("zombie-commit", "a commit by an old generation was accepted"),
-    DUAL_OWNERSHIP("dual-ownership", "two members owned the same partition in one generation"),
+    DUAL_OWNERSHIP("dual-ownership", "two members owned the same partition at the same time"),
     COMMIT_REGRESS("commit-regress", "a committed offset decreased"),
     PHANTOM_COMMIT("phantom-commit", "a committed offset that no commit had requested"),
     GROUP_SKIP("group-skip", "a record below the committed offset was never delivered"),

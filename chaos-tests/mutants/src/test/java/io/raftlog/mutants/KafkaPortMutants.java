@@ -6,7 +6,7 @@ import static io.raftlog.mutants.TestModule.VERIFY;
 import java.time.Duration;
 import java.util.List;
 
-/** Mutants that affect only Kafka's clients, and that {@code raftlog verify --client kafka} must find. */
+/** Mutants that the checker must find in the history of Kafka's clients. */
 final class KafkaPortMutants {
     private static final String BROKER = "io.raftlog.broker.";
     private static final String PARTITION = "io.raftlog.partition.";
@@ -25,7 +25,21 @@ final class KafkaPortMutants {
                     List.of(in(BROKER + "api.ProduceRound", "appendTo")
                             .calls(BROKER + "api.ProduceHandler", "append")
                             .becomes(BROKER + "api.ProduceBugs#refusedIfBusy")),
-                    verify("overtaken-send")));
+                    verify("overtaken-send")),
+            new Mutant(
+                    "M13-revocation",
+                    "the coordinator hands a partition over without waiting until its owner has revoked it",
+                    List.of(in(
+                                    "org.apache.kafka.coordinator.group.modern.consumer.CurrentAssignmentBuilder",
+                                    "ownsRevokedPartitions")
+                            .whole()
+                            .isLeftOut()),
+                    new Detector(
+                            VERIFY,
+                            "io.raftlog.verify.SlowMemberTest",
+                            "aPartitionIsHandedOverOnlyAfterItsOwnerHasRevokedIt",
+                            Detectors.REPLICATED,
+                            "dual-ownership")));
 
     private KafkaPortMutants() {}
 

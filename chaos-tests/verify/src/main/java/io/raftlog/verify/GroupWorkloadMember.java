@@ -81,6 +81,10 @@ final class GroupWorkloadMember implements RebalanceListener, AutoCloseable {
         return true;
     }
 
+    Set<TopicPartition> owned() {
+        return Set.copyOf(owned);
+    }
+
     boolean fetchCommitted() {
         EventPayload request = WorkloadJournal.unknownOffsets(owned);
         return owned.isEmpty()

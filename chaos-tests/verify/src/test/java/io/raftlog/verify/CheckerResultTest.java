@@ -39,6 +39,11 @@ class CheckerResultTest {
     void create() throws IOException {
         recorder = HistoryRecorder.create(folder.resolve("history.jsonl"), clock::incrementAndGet);
         joined(SLOW, 3, MOVED, KEPT);
+        record(
+                SLOW,
+                "revoked",
+                EventPayload.keys(List.of(TopicScan.key(MOVED))),
+                GroupWorkloadMember.inGeneration(GROUP, 3));
         joined(NEXT, 4, MOVED);
     }
 
