@@ -13,6 +13,7 @@ import io.raftlog.protocol.Severity;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -21,6 +22,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,7 +34,7 @@ import java.util.stream.Stream;
  * @param reasons why the cluster is not healthy; empty if it is
  * @param warnings findings that may be intended, and do not make the cluster unhealthy
  * @param notes resolved problems that operators should know about
- * @param versions the reachable nodes by version; there is more than one version during an upgrade
+ * @param versions the reachable nodes by version, oldest first; there is more than one version during an upgrade
  * @param rackLosses what the loss of each rack would stop; left out if nothing, or if no node has a rack
  */
 public record HealthView(
@@ -49,6 +51,12 @@ public record HealthView(
     private static final int MAX_LISTED = 5;
     /** The time that nodes get to reconnect to a restarted peer before a suspicion is reported. */
     private static final Duration RECONNECT_GRACE = Duration.ofSeconds(4);
+
+    private static final Pattern NUMBER = Pattern.compile("\\d+");
+
+    /** Compares the numbers in versions by their value, because as text 0.10.0 precedes 0.9.0. */
+    private static final Comparator<String> OLDEST_FIRST = Comparator.comparing(
+            version -> NUMBER.matcher(version).replaceAll(number -> "%10s".formatted(number.group())));
 
     /**
      * The Raft groups that have no majority without one rack.
@@ -104,7 +112,7 @@ public record HealthView(
                         .flatMap(node -> node.status().stream())
                         .collect(Collectors.groupingBy(
                                 NodeStatus::version,
-                                TreeMap::new,
+                                () -> new TreeMap<>(OLDEST_FIRST),
                                 Collectors.mapping(NodeStatus::nodeId, Collectors.toList()))),
                 racks.losses());
     }

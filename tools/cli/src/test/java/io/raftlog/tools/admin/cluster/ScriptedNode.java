@@ -32,6 +32,7 @@ public final class ScriptedNode {
     private List<ReplicaStatus.Follower> followers = List.of();
     private Optional<NodeStatus.MetadataReplica> metadata = Optional.empty();
     private String rack = "";
+    private String version = "0.1.0";
     private boolean voter = true;
     private boolean silent;
     private boolean ready = true;
@@ -60,6 +61,11 @@ public final class ScriptedNode {
 
     public ScriptedNode rack(String rack) {
         this.rack = rack;
+        return this;
+    }
+
+    ScriptedNode version(String version) {
+        this.version = version;
         return this;
     }
 
@@ -150,7 +156,7 @@ public final class ScriptedNode {
         return new NodeStatus(
                 id,
                 "c1",
-                "0.1.0",
+                version,
                 Duration.ofHours(1),
                 4711,
                 ready,
