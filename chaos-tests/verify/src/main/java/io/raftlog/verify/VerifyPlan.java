@@ -30,7 +30,9 @@ public record VerifyPlan(
         Path report,
         String command) {
     private static final int ACKS_BETWEEN_RESTARTS = 200;
-    private static final Duration FAULT_START_TIMEOUT = Duration.ofMinutes(5);
+
+    /** A fixed list of faults needs no deadline, which on a busy machine would silently leave out the last ones. */
+    private static final Duration UNTIL_THE_LAST_FAULT = Duration.ofDays(365);
 
     /**
      * Creates a plan with random faults of the given kinds. Kinds that are unavailable are skipped.
@@ -85,7 +87,7 @@ public record VerifyPlan(
         return new VerifyPlan(
                 workload,
                 duration,
-                duration.plus(FAULT_START_TIMEOUT),
+                UNTIL_THE_LAST_FAULT,
                 Optional.of(List.of(swap, swap, swap).iterator()),
                 Map.of(),
                 report,
@@ -98,7 +100,7 @@ public record VerifyPlan(
         return new VerifyPlan(
                 workload,
                 duration,
-                duration.plus(FAULT_START_TIMEOUT),
+                UNTIL_THE_LAST_FAULT,
                 Optional.of(faults.iterator()),
                 Map.of(),
                 report,
