@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import io.raftlog.model.Acl;
 import com.google.protobuf.ByteString;
 import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.metadata.v1.ChangeMembership;
@@ -28,7 +29,8 @@ final class MetadataRecorder {
             "membership", recorder -> new MembershipLogs(recorder).record(),
             "coordinators", recorder -> new CoordinatorLogs(recorder).record(),
             "access", recorder -> new AccessLogs(recorder).record(),
-            "arbitrary", MetadataRecorder::arbitrary));
+            "arbitrary", MetadataRecorder::arbitrary,
+            "boundaries", MetadataRecorder::boundaries));
 
     final Random random = new Random(1);
     final int level;
@@ -80,6 +82,29 @@ final class MetadataRecorder {
                 .build());
         log.apply(new byte[0]);
         log.apply(new byte[] {-1});
+    }
+
+    /** The other logs take these branches, but not at the boundary of their condition. */
+    private void boundaries() {
+        newCluster(2);
+        apply(Commands.createTopic(MetadataFixture.topicId(1), "t", 1, 1, Map.of(), 0, List.of(List.of(1))));
+        apply(Commands.removeNode(1, true));
+        apply(Commands.removeNode(2, true));
+        apply(Commands.deleteTopic(MetadataFixture.topicId(1)));
+
+        var emptyType = new Acl(
+                ":ann",
+                Acl.WILDCARD,
+                Acl.Operation.READ,
+                Acl.PermissionType.ALLOW,
+                Acl.ResourceType.TOPIC,
+                "t",
+                Acl.PatternType.LITERAL);
+        apply(new AccessCommands().alterAcls(List.of(emptyType), List.of()));
+        for (int gzip = -2; gzip <= 11; gzip++) {
+            apply(Commands.alterTopicDefaults(
+                    Map.of("compression.gzip.level", String.valueOf(gzip)), Collections.emptySet()));
+        }
     }
 
     /** Continues with a new cluster. Its nodes have the ids from 1 on. */
