@@ -96,6 +96,9 @@ final class BackgroundTasks implements AutoCloseable {
     private final CompletableFuture<Void> removed = new CompletableFuture<>();
     private final LogMaintenance logs;
 
+    /** Whether the tasks that need the registration may run. */
+    private volatile boolean started;
+
     BackgroundTasks(NodeContext node, Storage storage, Consensus consensus, Serving serving, LogMaintenance logs)
             throws NodeStartException {
         NodeConfig config = node.config();
@@ -117,7 +120,8 @@ final class BackgroundTasks implements AutoCloseable {
         readiness.require(
                 () -> voterStatus.notices().stream().map(StatusNotice::message).findAny());
         add(watchImpairment(node, storage, consensus, readiness), Trait.NEEDS_REGISTRATION);
-        add(compareMetadata(node, consensus), Trait.NEEDS_REGISTRATION);
+        // It must not wait for the registration, which a node whose metadata version has diverged may never complete.
+        add(compareMetadata(node, consensus));
         add(watchCatchUp(node, storage, consensus, readiness), Trait.NEEDS_REGISTRATION, Trait.USES_FILES);
         this.registration = registration(node, storage, consensus, serving, replica, role);
         add(node.tasks().create("registration", registration::attempt));
@@ -297,7 +301,7 @@ final class BackgroundTasks implements AutoCloseable {
                     others.stream()
                             .filter(id -> !liveness.suspects(id) && liveness.newestLevel(id) != 1)
                             .collect(Collectors.toSet()),
-                    consensus.metadata().leaderId() == node.config().nodeId(),
+                    consensus.metadata().leaderId(),
                     images.index());
             boolean held = !comparison.mayDelete();
             if (comparison.update(now, System.nanoTime())) {
@@ -306,7 +310,7 @@ final class BackgroundTasks implements AutoCloseable {
                         .report(Commands.digestMarker(
                                 ThreadLocalRandom.current().nextLong() | 1));
             }
-            if (held && comparison.mayDelete()) {
+            if (held && comparison.mayDelete() && started) {
                 with(Trait.FOLLOWS_METADATA).forEach(PeriodicTask::wake);
             }
             return DIGEST_POLL_INTERVAL;
@@ -383,6 +387,7 @@ final class BackgroundTasks implements AutoCloseable {
             security.caughtUp();
             registered.run();
             gate.open();
+            started = true;
             images.listen(image -> {
                 if (!registration.isKnownTo(image)) {
                     removed.completeExceptionally(registration.removed());

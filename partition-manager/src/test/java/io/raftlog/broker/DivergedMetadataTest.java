@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Slow("three nodes, of which one restarts twice")
+@Slow("three nodes, of which one restarts three times")
 class DivergedMetadataTest {
     @TempDir
     private Path folder;
@@ -43,6 +43,12 @@ class DivergedMetadataTest {
             cluster.stop(3);
             assertThat(cluster.files(3).partitions())
                     .containsExactly(NodeFiles.groupOf(orders).toString());
+
+            // A node that never reaches the leader's version cannot complete its registration.
+            AlteredMetadata.loseChanges(data, 5);
+            cluster.launch(3);
+            eventually().until(() -> !differences(cluster, 3).isEmpty());
+            cluster.stop(3);
 
             Files.move(data.resolve("metadata"), folder.resolve("diverged"));
             cluster.startNode(3);

@@ -1,10 +1,10 @@
 package io.raftlog.metadata;
 
-import io.raftlog.model.Acl;
 import com.google.protobuf.ByteString;
 import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.Command;
+import io.raftlog.model.Acl;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.replay.RecordedLog;
 import java.io.IOException;

@@ -35,13 +35,14 @@ public final class MetadataComparison {
      * @param voters of the metadata group; empty if unknown
      * @param digests the latest digest of each other voter that has reported one
      * @param reporting the other voters that can be expected to report: they run, and their version has digests
+     * @param leaderId of the metadata group; 0 if unknown
      * @param appliedIndex the last entry that this node has applied
      */
     public record Observation(
             Set<Integer> voters,
             Map<Integer, MetadataDigest> digests,
             Set<Integer> reporting,
-            boolean leads,
+            int leaderId,
             long appliedIndex) {}
 
     /** @param outvoted whether a majority of the voters agrees on another state */
@@ -75,7 +76,8 @@ public final class MetadataComparison {
             compare(now);
         }
         Duration interval = compared ? INTERVAL : RETRY_BACKOFF;
-        boolean due = (!compared || (now.leads() && now.appliedIndex() > own.getIndex()))
+        boolean due = now.leaderId() != 0
+                && (!compared || (now.leaderId() == nodeId && now.appliedIndex() > own.getIndex()))
                 && (requestedNanos == null || nowNanos - requestedNanos >= interval.toNanos());
         if (due) {
             requestedNanos = nowNanos;

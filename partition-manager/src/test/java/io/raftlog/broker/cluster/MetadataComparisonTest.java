@@ -17,7 +17,7 @@ class MetadataComparisonTest {
     private final Map<Integer, MetadataDigest> digests = new HashMap<>();
     private final Set<Integer> reporting = new HashSet<>(Set.of(2, 3));
     private Set<Integer> voters = Set.of(1, 2, 3);
-    private boolean leads;
+    private int leaderId = 2;
     private long appliedIndex;
     private long nowNanos;
 
@@ -96,6 +96,9 @@ class MetadataComparisonTest {
 
     @Test
     void aNodeAsksUntilItsFirstComparisonAndThenOnlyALeaderWithNewEntriesAsks() {
+        leaderId = 0;
+        assertThat(update()).isFalse();
+        leaderId = 2;
         assertThat(update()).isTrue();
         assertThat(update()).isFalse();
         assertThat(updateAfter(MetadataComparison.RETRY_BACKOFF)).isTrue();
@@ -104,7 +107,7 @@ class MetadataComparisonTest {
 
         appliedIndex = 11;
         assertThat(updateAfter(MetadataComparison.INTERVAL)).isFalse();
-        leads = true;
+        leaderId = 1;
         assertThat(update()).isTrue();
         assertThat(updateAfter(MetadataComparison.RETRY_BACKOFF)).isFalse();
 
@@ -136,7 +139,7 @@ class MetadataComparisonTest {
 
     private boolean update() {
         return comparison.update(
-                new MetadataComparison.Observation(voters, digests, reporting, leads, appliedIndex), nowNanos);
+                new MetadataComparison.Observation(voters, digests, reporting, leaderId, appliedIndex), nowNanos);
     }
 
     private String notice() {
