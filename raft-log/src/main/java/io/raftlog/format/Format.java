@@ -12,8 +12,11 @@ import java.util.Locale;
 public enum Format {
     /** A command in the Raft log of the metadata group, see {@code metadata.proto}. */
     METADATA_COMMAND(1),
-    /** A snapshot of the metadata, both as a file and as sent to another node. */
-    METADATA_SNAPSHOT(1),
+    /**
+     * A snapshot of the metadata, both as a file and as sent to another node. Every level gives it a new version, because
+     * an older node takes an unknown level in a file of a known version for damage, and quarantines the metadata.
+     */
+    METADATA_SNAPSHOT(1, 2),
     /** A command in the Raft log of a partition. */
     PARTITION_COMMAND(1),
     /** The checkpoint of a partition, as a file and in a seed. */
