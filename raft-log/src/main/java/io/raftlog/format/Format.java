@@ -25,8 +25,8 @@ public enum Format {
     /** The number of cluster levels. */
     private static final int LEVELS = 2;
 
-    /** The highest level that this build can read and write. Upgrade tests override it. */
-    public static final int NEWEST_LEVEL = Integer.getInteger("raftlog.test.newest.level", LEVELS);
+    /** The highest level that this build can read and write. */
+    public static final int NEWEST_LEVEL = LEVELS;
 
     @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list.
     private final List<Integer> byLevel;
@@ -40,7 +40,7 @@ public enum Format {
 
     /**
      * Returns the newest version that may be written at this cluster level. Levels above {@link #LEVELS} exist only in
-     * upgrade tests, and each increments the version by one.
+     * tests of the refusal of newer formats, and each increments the version by one.
      */
     public int at(int level) {
         return byLevel.get(Math.min(level, byLevel.size()) - 1) + Math.max(0, level - LEVELS);

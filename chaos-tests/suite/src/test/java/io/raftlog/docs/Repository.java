@@ -14,7 +14,7 @@ import java.util.Optional;
 /** Gives tests access to the files of the source repository. */
 public final class Repository {
     /** The repository root, two levels above the module directory in which the tests run. */
-    static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
+    public static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
 
     private Repository() {}
 

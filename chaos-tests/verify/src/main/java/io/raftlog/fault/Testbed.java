@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 
 /**
@@ -40,6 +41,7 @@ public final class Testbed implements AutoCloseable {
     private final NodeDisks disks;
     private final NodeCables cables;
     private volatile Optional<Path> otherVersion = Optional.empty();
+    private volatile IntConsumer afterSwitch = node -> {};
     private volatile boolean waitsForStarts = true;
     private volatile NodeClocks clocks = NodeClocks.NONE;
     private final Map<Integer, SystemCallFault> callFaults = new ConcurrentHashMap<>();
@@ -232,8 +234,13 @@ public final class Testbed implements AutoCloseable {
         }
     }
 
-    /** Makes each rolling restart switch the nodes between this version and the given distribution. */
-    public void setOtherVersion(Path distribution) {
+    /**
+     * Makes each rolling restart switch the nodes between this version and the given distribution.
+     *
+     * @param afterSwitch called with the id of each node that is ready again, before the next node stops
+     */
+    public void setOtherVersion(Path distribution, IntConsumer afterSwitch) {
+        this.afterSwitch = afterSwitch;
         otherVersion = Optional.of(distribution);
     }
 
@@ -242,6 +249,7 @@ public final class Testbed implements AutoCloseable {
         otherVersion.ifPresent(
                 other -> cluster.run(node, cluster.runsThisVersion(node) ? otherVersion : Optional.empty()));
         restart(node);
+        afterSwitch.accept(node);
     }
 
     void restart(int node) {

@@ -115,7 +115,7 @@ record TestbedFactory(
             created.push(testbed::destroy);
             upgradeFrom.ifPresent(old -> {
                 cluster.nodes().forEach(node -> cluster.run(node.id(), upgradeFrom));
-                testbed.setOtherVersion(old);
+                testbed.setOtherVersion(old, node -> {});
             });
             if (kinds.contains(FaultKind.DNS)) {
                 testbed.installHostNames();

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -69,12 +68,6 @@ final class NodeProcess {
             Path file = directory.node(node.id()).resolve("jvm.options");
             String options = String.join("\n", JvmOptions.SERVER) + "\n" + JvmOptions.resource(JVM_OPTIONS);
             OwnerOnly.write(file, hasKeys ? withFastCiphers(options, directory.node(node.id())) : options);
-            Optional<Path> extraOptions = node.program()
-                    .map(program -> Path.of(program, "conf", JVM_OPTIONS))
-                    .filter(Files::exists);
-            if (extraOptions.isPresent()) {
-                Files.write(file, Files.readAllBytes(extraOptions.get()), StandardOpenOption.APPEND);
-            }
             writeProperties(directory.node(node.id()).resolve("node.properties"), config);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write " + directory.node(node.id()), e);
