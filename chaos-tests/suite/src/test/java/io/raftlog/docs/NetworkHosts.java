@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.fault.system.SystemTool;
+import io.raftlog.release.PreviousRelease;
 import io.raftlog.tls.ClusterAuthority;
+import io.raftlog.tools.Version;
 import io.raftlog.tools.cluster.NodeClassPath;
 import io.raftlog.tools.cluster.NodeLocation;
 import java.io.File;
@@ -53,7 +55,7 @@ final class NetworkHosts implements AutoCloseable {
             mount --bind "$1-log" /var/log
             rm -rf /var/log/*
             ln -s log/journal.txt /var/journal
-            tar -czf /var/download/raftlog-0.9.0.tar.gz -C "$3" raftlog-0.9.0
+            tar -czf "/var/download/$5.tar.gz" -C "$3" "$5"
             cp "$3/cluster.pem" /var/download
             cp "$4" /usr/local/bin/systemctl
             echo "$2 is on"
@@ -90,10 +92,15 @@ final class NetworkHosts implements AutoCloseable {
 
     private final Path folder;
     private final NodeCables cables;
+
+    /** The version whose archive a new machine has. */
+    private final String version;
+
     private final Map<String, Process> machines = new LinkedHashMap<>();
     private final Map<String, String> addresses = new LinkedHashMap<>();
 
-    private NetworkHosts(Path folder, NodeCables cables) {
+    private NetworkHosts(Path folder, NodeCables cables, String version) {
+        this.version = version;
         this.folder = folder;
         this.cables = cables;
     }
@@ -106,11 +113,29 @@ final class NetworkHosts implements AutoCloseable {
 
     /** @param folder the directory for the machines' files */
     static NetworkHosts on(Path folder, int count) throws IOException {
-        writeDistribution(folder, "0.9.0");
+        writeThisBuild(folder);
+        return on(folder, count, Version.current());
+    }
+
+    /** Like {@link #on(Path, int)}, but the machines have the archive of the previous release. See {@link #downloadThisBuild}. */
+    static NetworkHosts on(Path folder, int count, PreviousRelease previous) throws IOException {
+        Path released = previous.distribution();
+        writeDistribution(
+                folder,
+                previous.version(),
+                released,
+                released.resolve("lib/jvm.options"),
+                released.resolve("lib/raftlog-cli-" + previous.version() + ".jar")
+                        .toString());
+        writeThisBuild(folder);
+        return on(folder, count, previous.version());
+    }
+
+    private static NetworkHosts on(Path folder, int count, String version) throws IOException {
         OwnerOnly.write(
                 folder.resolve("cluster.pem"),
                 ClusterAuthority.create(Instant.now()).toPem());
-        var hosts = new NetworkHosts(folder, NodeCables.create(count));
+        var hosts = new NetworkHosts(folder, NodeCables.create(count), version);
         try {
             for (int number = 1; number <= count; number++) {
                 hosts.start(number);
@@ -123,33 +148,42 @@ final class NetworkHosts implements AutoCloseable {
         }
     }
 
+    private static void writeThisBuild(Path folder) throws IOException {
+        writeDistribution(
+                folder,
+                Version.current(),
+                Repository.ROOT.resolve("tools/src/main/dist"),
+                Repository.ROOT.resolve("tools/local/src/main/resources/io/raftlog/tools/cluster/jvm.options"),
+                NodeClassPath.ofThisBuild());
+    }
+
     /**
-     * Writes the files of a raftlog distribution archive. Its main jar has only a manifest, which names the classes of
-     * this build.
+     * Writes the files of a raftlog distribution archive. Its main jar has only a manifest, which names the class path.
+     *
+     * @param source the directory with {@code bin} and {@code conf}
      */
-    private static void writeDistribution(Path folder, String version) throws IOException {
+    private static void writeDistribution(Path folder, String version, Path source, Path jvmOptions, String classPath)
+            throws IOException {
         Path content = folder.resolve("raftlog-" + version);
         Path bin = Files.createDirectories(content.resolve("bin"));
-        Path command = Files.writeString(bin.resolve("raftlog"), Repository.read("tools/src/main/dist/bin/raftlog"));
+        Path command = Files.copy(source.resolve("bin/raftlog"), bin.resolve("raftlog"));
         command.toFile().setExecutable(true);
         // Limit the heap and the JIT compiler, because all machines share the memory and cores of one host.
         Files.writeString(
                 Files.createDirectories(content.resolve("conf")).resolve("server-jvm.options"),
-                Repository.read("tools/src/main/dist/conf/server-jvm.options")
+                Files.readString(source.resolve("conf/server-jvm.options"))
                         + "-Xms128m\n-Xmx384m\n-XX:TieredStopAtLevel=1\n");
         var manifest = new Manifest();
         manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
         manifest.getMainAttributes()
                 .put(
                         Attributes.Name.CLASS_PATH,
-                        Stream.of(NodeClassPath.ofThisBuild().split(File.pathSeparator))
+                        Stream.of(classPath.split(File.pathSeparator))
                                 .map(entry -> Path.of(entry).toUri().toString())
                                 .collect(Collectors.joining(" ")));
         Path jar = Files.createDirectories(content.resolve("lib")).resolve("raftlog-cli-" + version + ".jar");
         new JarOutputStream(Files.newOutputStream(jar), manifest).close();
-        Files.writeString(
-                jar.resolveSibling("jvm.options"),
-                Repository.read("tools/local/src/main/resources/io/raftlog/tools/cluster/jvm.options"));
+        Files.copy(jvmOptions, jar.resolveSibling("jvm.options"));
         Path systemd = Files.createDirectories(content.resolve("systemd"));
         Files.writeString(
                 systemd.resolve("raftlog.service"), Repository.read("tools/release/src/systemd/raftlog.service"));
@@ -177,7 +211,8 @@ final class NetworkHosts implements AutoCloseable {
                         Files.createDirectory(folder.resolve(name)).toString(),
                         name,
                         folder.toString(),
-                        systemctl.toString())
+                        systemctl.toString(),
+                        "raftlog-" + version)
                 .redirectErrorStream(true)
                 .start();
         machines.put(name, machine);
@@ -241,10 +276,9 @@ final class NetworkHosts implements AutoCloseable {
         return builder;
     }
 
-    /** Puts the archive of another version, with the same classes, into the machine's working directory. */
-    void download(String machine, String version) throws IOException {
-        writeDistribution(folder, version);
-        run(machine, "tar -czf raftlog-%s.tar.gz -C '%s' raftlog-%s".formatted(version, folder, version));
+    /** Puts the archive of this build into the machine's working directory. */
+    void downloadThisBuild(String machine) {
+        run(machine, "tar -czf raftlog-%1$s.tar.gz -C '%2$s' raftlog-%1$s".formatted(Version.current(), folder));
     }
 
     /** Gives the machine the files of the container image, so that {@code raftlog} is its entry point. */

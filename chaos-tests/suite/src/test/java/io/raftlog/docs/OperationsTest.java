@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.docs.OperationsClients.Loss;
+import io.raftlog.release.PreviousRelease;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tools.Version;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -24,8 +27,10 @@ class OperationsTest {
             "docs/how-to/setup.md",
             "docs/how-to/machines.md",
             "docs/how-to/backup.md",
-            "docs/how-to/upgrade.md",
             "docs/how-to/troubleshooting.md");
+
+    /** This page needs a cluster of the previous release. */
+    static final String UPGRADE_PAGE = "docs/how-to/upgrade.md";
 
     /**
      * Matches a step in docs/how-to: either a code block with the machines to run it on, or an HTML comment that
@@ -46,22 +51,8 @@ class OperationsTest {
     void theDocumentedCommandsWork() throws Exception {
         assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
         String page = Repository.readAll(PAGES);
-        List<MatchResult> steps = STEP.matcher(page).results().toList();
-        assertThat(steps).as("blocks and comments").hasSize(page.split("(?m)^```sh$|^<!--", -1).length - 1);
         try (NetworkHosts hosts = NetworkHosts.on(folder, 5)) {
-            for (MatchResult step : steps.subList(0, STEPS_BEFORE_CLIENTS)) {
-                run(hosts, step, steps);
-            }
-            var clients = OperationsClients.start(hosts, "rl5", Loss.NONE, folder);
-            clients.check("the start");
-            for (MatchResult step : steps.subList(STEPS_BEFORE_CLIENTS, steps.size())) {
-                run(hosts, step, steps);
-                // Check only after code blocks. After an event such as a lost machine, the cluster may be unavailable
-                // until the next block has run.
-                if (step.group(1) != null) {
-                    clients.check(step.group());
-                }
-            }
+            runWithClients(hosts, "rl5", steps(page));
 
             assertThat(hosts.run(
                             "rl1",
@@ -79,6 +70,44 @@ class OperationsTest {
             assertThat(hosts.run("rl1", "raftlog consume orders -e"))
                     .isEqualTo(hosts.run("rl1", "raftlog consume orders -e -b rl4:9401 --security-file cluster.pem"))
                     .containsOnlyOnce("hello");
+        }
+    }
+
+    @Test
+    void thePreviousReleaseIsUpgradedAndRolledBackAsDocumented() throws Exception {
+        assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
+        String page = Repository.read(UPGRADE_PAGE);
+        List<MatchResult> steps =
+                new ArrayList<>(steps(Repository.readAll(PAGES)).subList(0, STEPS_BEFORE_CLIENTS));
+        steps.addAll(steps(page));
+        try (NetworkHosts hosts = NetworkHosts.on(folder, 4, PreviousRelease.get())) {
+            runWithClients(hosts, "rl4", steps);
+
+            // A node that runs from class files, as under "mvn test", does not know its version.
+            String progress = hosts.run("rl1", "raftlog cluster upgrade").replace("unpackaged", Version.current());
+            assertThat(page).containsIgnoringWhitespaces(progress);
+        }
+    }
+
+    private static List<MatchResult> steps(String page) {
+        List<MatchResult> steps = STEP.matcher(page).results().toList();
+        assertThat(steps).as("blocks and comments").hasSize(page.split("(?m)^```sh$|^<!--", -1).length - 1);
+        return steps;
+    }
+
+    private void runWithClients(NetworkHosts hosts, String clientMachine, List<MatchResult> steps) throws Exception {
+        for (MatchResult step : steps.subList(0, STEPS_BEFORE_CLIENTS)) {
+            run(hosts, step, steps);
+        }
+        var clients = OperationsClients.start(hosts, clientMachine, Loss.NONE, folder);
+        clients.check("the start");
+        for (MatchResult step : steps.subList(STEPS_BEFORE_CLIENTS, steps.size())) {
+            run(hosts, step, steps);
+            // Check only after code blocks. After an event such as a lost machine, the cluster may be unavailable
+            // until the next block has run.
+            if (step.group(1) != null) {
+                clients.check(step.group());
+            }
         }
     }
 
@@ -107,10 +136,10 @@ class OperationsTest {
                         until [ -s /var/raftlog.status ]; do sleep 0.1; done
                         grep ^RestartPreventExitStatus= /etc/systemd/system/raftlog.service | grep -wf /var/raftlog.status
                         """);
-            case "download 0.9.1" -> hosts.download(machine, "0.9.1");
-            case "run 0.9.1", "runs 0.9.0" ->
-                assertThat(hosts.run(machine, "cat /proc/$(cat /var/raftlog.pid)/cmdline"))
-                        .contains("raftlog-cli-" + what.split(" ")[1] + ".jar");
+            case "download the new version" -> hosts.downloadThisBuild(machine);
+            case "run the new version" -> assertRuns(hosts, machine, Version.current());
+            case "runs the old version" ->
+                assertRuns(hosts, machine, PreviousRelease.get().version());
             case "is a new cluster" -> {
                 hosts.replace(machine);
                 hosts.run(machine, steps.get(0).group(2));
@@ -121,5 +150,10 @@ class OperationsTest {
             }
             default -> throw new AssertionError(machine + " " + what);
         }
+    }
+
+    private static void assertRuns(NetworkHosts hosts, String machine, String version) {
+        assertThat(hosts.run(machine, "cat /proc/$(cat /var/raftlog.pid)/cmdline"))
+                .contains("raftlog-cli-" + version + ".jar");
     }
 }

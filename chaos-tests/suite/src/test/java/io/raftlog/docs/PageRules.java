@@ -88,6 +88,7 @@ class PageRules {
     @Test
     void everyPageWithStepsOnMachinesIsRunByATest() throws IOException {
         List<String> tested = new ArrayList<>(OperationsTest.PAGES);
+        tested.add(OperationsTest.UPGRADE_PAGE);
         tested.add(LostMajorityProcedureTest.PAGE);
         List<String> withSteps = new ArrayList<>();
         for (Path page : Repository.files(Repository.ROOT.resolve("docs/how-to") + "/", ".md")) {
