@@ -6,8 +6,8 @@ import java.util.Locale;
 /**
  * The formats that nodes store and replicate, with their version at each cluster level.
  *
- * <p>To change a format, raise {@link #LEVELS} and add a version to the format's constant. Write the new layout only
- * {@linkplain #at at} the new level, and keep reading the old layouts.
+ * <p>To change a format, add a version for the unreleased {@link #NEWEST_LEVEL} to the format's constant. Write the new
+ * layout only {@linkplain #at at} that level, and keep reading the old layouts.
  */
 public enum Format {
     /** A command in the Raft log of the metadata group, see {@code metadata.proto}. */
@@ -22,11 +22,8 @@ public enum Format {
     /** The checkpoint of a partition, as a file and in a seed. */
     PARTITION_CHECKPOINT(1);
 
-    /** The number of cluster levels. */
-    private static final int LEVELS = 2;
-
     /** The highest level that this build can read and write. */
-    public static final int NEWEST_LEVEL = LEVELS;
+    public static final int NEWEST_LEVEL = 2;
 
     @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list.
     private final List<Integer> byLevel;
@@ -39,11 +36,11 @@ public enum Format {
     }
 
     /**
-     * Returns the newest version that may be written at this cluster level. Levels above {@link #LEVELS} exist only in
+     * Returns the newest version that may be written at this cluster level. Levels above {@link #NEWEST_LEVEL} exist only in
      * tests of the refusal of newer formats, and each increments the version by one.
      */
     public int at(int level) {
-        return byLevel.get(Math.min(level, byLevel.size()) - 1) + Math.max(0, level - LEVELS);
+        return byLevel.get(Math.min(level, byLevel.size()) - 1) + Math.max(0, level - NEWEST_LEVEL);
     }
 
     /** The newest version of the format that this build reads. */
