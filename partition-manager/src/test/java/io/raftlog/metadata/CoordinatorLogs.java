@@ -46,10 +46,18 @@ final class CoordinatorLogs {
         log.newCluster(1);
         short last = Short.MAX_VALUE - 1;
         skipToEpoch(last);
-        long producer = log.state().transactions().find("a").orElseThrow().producerId();
+        long producer = log.state()
+                .transactions()
+                .find("a")
+                .map(Transaction::producerId)
+                .orElse(-1L);
         log.apply(send(1, TransactionChanges.end("a", producer, last, false, -1, 0)));
         log.apply(send(1, TransactionChanges.begin("a", 1, ++lastProducer, producer, last, 0)));
-        producer = log.state().transactions().find("b").orElseThrow().producerId();
+        producer = log.state()
+                .transactions()
+                .find("b")
+                .map(Transaction::producerId)
+                .orElse(-1L);
         log.apply(send(1, TransactionChanges.enlist("b", producer, last, Set.of(), false, 0)));
         log.apply(send(1, TransactionChanges.timeOut("b", 1, 0)));
         log.apply(send(1, TransactionChanges.begin("b", 1, ++lastProducer, producer, last, 0)));

@@ -1,17 +1,21 @@
 package io.raftlog.metadata;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
 import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.metadata.v1.ChangeMembership;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.Acl;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.replay.ExtremeValues;
 import io.raftlog.replay.RecordedLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -20,17 +24,27 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Generates and records the logs of a release's metadata. An instance gives one generator its log and its randomness. */
 final class MetadataRecorder {
     private static final Map<String, Consumer<MetadataRecorder>> LOGS = new TreeMap<>(Map.of(
-            "topics", recorder -> new TopicLogs(recorder).topics(),
-            "topic-settings", recorder -> new TopicLogs(recorder).settings(),
-            "membership", recorder -> new MembershipLogs(recorder).record(),
-            "coordinators", recorder -> new CoordinatorLogs(recorder).record(),
-            "access", recorder -> new AccessLogs(recorder).record(),
-            "arbitrary", MetadataRecorder::arbitrary,
-            "boundaries", MetadataRecorder::boundaries));
+            "topics",
+            recorder -> new TopicLogs(recorder).topics(),
+            "topic-settings",
+            recorder -> new TopicLogs(recorder).settings(),
+            "membership",
+            recorder -> new MembershipLogs(recorder).record(),
+            "coordinators",
+            recorder -> new CoordinatorLogs(recorder).record(),
+            "access",
+            recorder -> new AccessLogs(recorder).record(),
+            "arbitrary",
+            MetadataRecorder::arbitrary,
+            "boundaries",
+            MetadataRecorder::boundaries,
+            "extremes",
+            MetadataRecorder::extremes));
 
     final Random random = new Random(1);
     final int level;
@@ -38,6 +52,9 @@ final class MetadataRecorder {
     private final MetadataReplayer replica;
     private final RecordedLog log;
     private MetadataImage stale = MetadataImage.EMPTY;
+
+    /** Null, except in {@link #extremes}: how often each field has been varied. */
+    private @Nullable Map<String, Integer> varied;
 
     private MetadataRecorder(
             int level,
@@ -107,9 +124,51 @@ final class MetadataRecorder {
         }
     }
 
+    /** Runs the other generators again, but records only {@link ExtremeValues} of the first commands that have an effect. */
+    private void extremes() {
+        varied = new HashMap<>();
+        new TopicLogs(this).topics();
+        new MembershipLogs(this).record();
+        new CoordinatorLogs(this).record();
+        new AccessLogs(this).record();
+        newCluster(3);
+        apply(Commands.createTopic(MetadataFixture.topicId(1), "t", 1, 1, Map.of("mirror.source", "s"), 0, List.of()));
+        apply(Commands.alterTopicDefaults(Map.of("mirror.source", "d"), Collections.emptySet()));
+    }
+
+    private void vary(Command command, Map<String, Integer> counts) {
+        byte[] before = replica.snapshot();
+        replica.apply(command.toByteArray());
+        byte[] after = replica.snapshot();
+        // A change of transactions always changes the number of its sender.
+        boolean hasEffect =
+                command.hasChangeTransactions() ? before.length != after.length : !Arrays.equals(before, after);
+        ExtremeValues.variants(command).forEach((path, variants) -> {
+            // A later release knows more levels.
+            if (hasEffect
+                    && !path.equals("format")
+                    && !command.hasRaiseLevel()
+                    && counts.merge(path, 1, Integer::sum) <= 3) {
+                for (Message variant : variants) {
+                    log.restore(before);
+                    log.apply(variant.toByteArray());
+                }
+                replica.restore(after);
+            }
+        });
+    }
+
+    private void restore(byte[] snapshot) {
+        if (varied == null) {
+            log.restore(snapshot);
+        } else {
+            replica.restore(snapshot);
+        }
+    }
+
     /** Continues with a new cluster. Its nodes have the ids from 1 on. */
     void newCluster(int nodes) {
-        log.restore(MetadataReplayer.snapshot(new MetadataState()));
+        restore(MetadataReplayer.snapshot(new MetadataState()));
         stale = MetadataImage.EMPTY;
         apply(Commands.raiseLevel(level, Collections.emptySet()));
         for (int nodeId = 1; nodeId <= nodes; nodeId++) {
@@ -134,14 +193,20 @@ final class MetadataRecorder {
     void apply(Command command) {
         Command proposed = oneIn(4) ? command : proposer.apply(oneIn(8) ? stale : image(), command);
         stale = oneIn(2) ? image() : stale;
-        log.apply(ByteString.copyFrom(MetadataCodec.encodeCommand(proposed, level))
-                .toByteArray());
+        if (varied == null) {
+            log.apply(ByteString.copyFrom(MetadataCodec.encodeCommand(proposed, level))
+                    .toByteArray());
+        } else {
+            vary(proposed, varied);
+        }
     }
 
     /** Applies commands that would make the log too long or too slow, and records only the snapshot after them. */
     void skipOver(Stream<Command> commands) {
-        commands.forEach(state()::apply);
-        log.restore(replica.snapshot());
+        if (varied == null) {
+            commands.forEach(state()::apply);
+            log.restore(replica.snapshot());
+        }
     }
 
     MetadataState state() {

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.access.AccessRules;
 import io.raftlog.model.Quota;
+import io.raftlog.protocol.Names;
 import io.raftlog.replay.RecordedLog;
 import io.raftlog.replay.ReplayCoverage;
 import io.raftlog.tier.LongRunning;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +64,13 @@ class MetadataReplayTest {
         assertThat(AccessRules.RESERVED_USERS).hasSize(2);
         assertThat(Quota.UNENFORCED_KEYS).hasSize(2);
         assertThat(ReplicationQuota.values()).hasSize(2);
+        assertThat(characters().filter(Names::isName)).hasSize(64);
+        assertThat(characters().filter(text -> AccessRules.checkUserName(text).isPresent()))
+                .hasSize(77);
+    }
+
+    private static Stream<String> characters() {
+        return IntStream.rangeClosed(0, Character.MAX_VALUE).mapToObj(Character::toString);
     }
 
     @Test

@@ -8,8 +8,10 @@ import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
 import io.raftlog.partition.v1.QueueChange;
 import io.raftlog.partition.v1.QueueChanges;
+import io.raftlog.partition.v1.QueueRange;
 import io.raftlog.partition.v1.StoredQueues;
 import io.raftlog.record.TransactionMarker;
+import io.raftlog.replay.ExtremeValues;
 import io.raftlog.replay.RecordedLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,6 +41,9 @@ final class PartitionRecorder {
         var replica = new PartitionReplayer();
         try (var log = new RecordedLog(directory, "partition", replica)) {
             new PartitionRecorder(level, replica, log).record();
+        }
+        try (var log = new RecordedLog(directory, "extremes", replica)) {
+            new PartitionRecorder(level, replica, log).extremes();
         }
     }
 
@@ -76,6 +81,35 @@ final class PartitionRecorder {
         // The last byte of the number of batches.
         applyDamaged(Arrays.copyOf(valid, 22), 21, 0);
         manyDeadRanges();
+    }
+
+    /** See {@link ExtremeValues}. */
+    private void extremes() {
+        QueueChange.Builder change = QueueChange.newBuilder().setQueue("jobs");
+        change.getResetBuilder();
+        change.addRangesBuilder().setEnd(5);
+        for (QueueRange.Status status : List.of(QueueRange.Status.UNFINISHED, QueueRange.Status.REJECTED)) {
+            change.getRangesBuilder(0).setStatus(status);
+            for (QueueChange.Builder base :
+                    List.of(change, change.clone().clearRanges(), change.clone().setDelete(true))) {
+                ExtremeValues.variants(base.build()).values().stream()
+                        .flatMap(List::stream)
+                        .forEach(variant -> {
+                            newPartition();
+                            log.apply(bytes(changeQueues(((QueueChange) variant).toBuilder())));
+                        });
+            }
+        }
+        for (int i = 0; i < ExtremeValues.INTS.size(); i++) {
+            int small = Math.abs(ExtremeValues.INTS.get(i));
+            long large = Math.abs(ExtremeValues.LONGS.get(i));
+            var part = new TransactionPart(large, null);
+            var batch = new BatchMeta(
+                    61, small + 1, 0, large, large, (short) small, small, part, ExtremeValues.TEXTS.get(i));
+            newPartition();
+            log.apply(bytes(new AppendBatches(small, 0, List.of(batch))));
+            log.apply(bytes(new AdvanceLogStart(small, large)));
+        }
     }
 
     private void newPartition() {
