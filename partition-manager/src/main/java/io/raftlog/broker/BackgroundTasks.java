@@ -140,7 +140,7 @@ final class BackgroundTasks implements AutoCloseable {
                         .find(partition)
                         .filter(leader -> !consensus.liveness().suspects(leader.nodeId()))
                         .isPresent(),
-                consensus.comparison()::mayDelete,
+                images::isTrusted,
                 System::nanoTime);
         node.notices().add(reconciler::notices);
         add(
@@ -242,8 +242,7 @@ final class BackgroundTasks implements AutoCloseable {
                 System::nanoTime);
         node.notices().add(repair::notices);
         PlannerTask planner = new PlannerTask(
-                () -> consensus.metadata().leaderId() == nodeId
-                        && consensus.comparison().mayDelete(),
+                () -> consensus.metadata().leaderId() == nodeId && images.isTrusted(),
                 images::latest,
                 repair,
                 consensus.reports());
@@ -303,14 +302,14 @@ final class BackgroundTasks implements AutoCloseable {
                             .collect(Collectors.toSet()),
                     consensus.metadata().leaderId(),
                     images.index());
-            boolean held = !comparison.mayDelete();
+            boolean held = !comparison.isTrusted();
             if (comparison.update(now, System.nanoTime())) {
                 consensus
                         .reports()
                         .report(Commands.digestMarker(
                                 ThreadLocalRandom.current().nextLong() | 1));
             }
-            if (held && comparison.mayDelete() && started) {
+            if (held && comparison.isTrusted() && started) {
                 with(Trait.FOLLOWS_METADATA).forEach(PeriodicTask::wake);
             }
             return DIGEST_POLL_INTERVAL;

@@ -92,7 +92,9 @@ record Consensus(
         // The state machine is replaced whenever this node gets a new replica of the metadata.
         var machine = new AtomicReference<@Nullable MetadataStateMachine>();
         var known = new KnownVoters(new LocalDisk(), storage.directory().root());
-        RaftHost host = startRaft(node, storage, metadataGroupId, leadership, known, machine);
+        var comparison = new MetadataComparison(config.nodeId());
+        images.trustIf(comparison::isTrusted);
+        RaftHost host = startRaft(node, storage, metadataGroupId, leadership, known, machine, comparison);
         MetadataFreshness freshness =
                 new MetadataFreshness(() -> images.latest().version(), System::nanoTime);
         Liveness liveness = watchPeers(node, host, metadataGroupId, freshness);
@@ -123,7 +125,8 @@ record Consensus(
         var voters = new VoterQueries(config.nodeId(), metadata, liveness::mayLead, System::nanoTime);
         node.resources().add(voters.serve());
         var feed = new FeedSender(
-                () -> Optional.ofNullable(machine.get()).filter(open -> metadata.hasVoter(config.nodeId())),
+                () -> Optional.ofNullable(machine.get())
+                        .filter(open -> metadata.hasVoter(config.nodeId()) && images.isTrusted()),
                 metadata::replicaLeaderId);
         node.resources().add(port.serveStreams(FeedSender.METHOD, feed));
         return new Consensus(
@@ -133,7 +136,7 @@ record Consensus(
                 voters,
                 new MembershipReports(metadata, images),
                 freshness,
-                new MetadataComparison(config.nodeId()),
+                comparison,
                 quarantined,
                 liveness,
                 new Impairment(config.nodeId()),
@@ -184,7 +187,8 @@ record Consensus(
             UUID metadataGroupId,
             MetadataLeadership leadership,
             KnownVoters voters,
-            AtomicReference<@Nullable MetadataStateMachine> metadata)
+            AtomicReference<@Nullable MetadataStateMachine> metadata,
+            MetadataComparison comparison)
             throws NodeStartException {
         NodeConfig config = node.config();
         RaftHost host = Listeners.raft(
@@ -229,6 +233,11 @@ record Consensus(
                     || !groupId.equals(metadataGroupId)
                     || host.status(groupId).isEmpty()) {
                 throw new SeedUnavailableException("this node has no replica of group " + groupId);
+            }
+            // A node that is not compared yet must offer its state, because the comparison may need the seeded node's
+            // vote.
+            if (comparison.isOutvoted()) {
+                throw new SeedUnavailableException("the metadata of this node has diverged");
             }
             return machine.offerSeed(atLeastIndex);
         });

@@ -232,7 +232,6 @@ public final class Node implements AutoCloseable {
                 context.clock(),
                 context.tasks(),
                 context.threads().bulk(),
-                consensus.comparison()::mayDelete,
                 consensus.reports()::report));
         context.notices().add(() -> logs.notices(context.images().latest()));
         storage.state().watchPeers(consensus.liveness()::producerPressure);

@@ -247,7 +247,10 @@ record Serving(
                                 || gate.refusal().isPresent()
                                 || consensus.impairment().reason().isPresent(),
                         node.clock().ownMillis(),
-                        consensus.freshness().ownVersion(),
+                        // The other nodes would wait for a diverged version for ever, and take themselves for stale.
+                        consensus.comparison().differs()
+                                ? 0
+                                : consensus.freshness().ownVersion(),
                         consensus.comparison().own(),
                         new ReportedLeaders.Report(
                                 true,

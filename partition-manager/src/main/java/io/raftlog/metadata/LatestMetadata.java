@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +47,21 @@ public final class LatestMetadata {
     private volatile long index = -1;
 
     private final AtomicReference<@Nullable DigestMarker> marker = new AtomicReference<>();
+
+    private volatile BooleanSupplier trusted = () -> true;
+
+    /** Sets the source of {@link #isTrusted}. */
+    public void trustIf(BooleanSupplier condition) {
+        trusted = condition;
+    }
+
+    /**
+     * Whether this node may delete data because its metadata says so, and pass that metadata on. It may not while the
+     * metadata differs from that of the other nodes, or has yet to be compared with it.
+     */
+    public boolean isTrusted() {
+        return trusted.getAsBoolean();
+    }
 
     public MetadataImage latest() {
         return latest;

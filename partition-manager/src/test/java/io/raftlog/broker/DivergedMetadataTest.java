@@ -3,6 +3,7 @@ package io.raftlog.broker;
 import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.raftlog.metadata.AlteredMetadata;
 import io.raftlog.metadata.Commands;
 import io.raftlog.protocol.ByteStrings;
@@ -13,10 +14,11 @@ import io.raftlog.tier.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Slow("three nodes, of which one restarts three times")
+@Slow("clusters whose nodes restart")
 class DivergedMetadataTest {
     @TempDir
     private Path folder;
@@ -63,6 +65,25 @@ class DivergedMetadataTest {
                             DeleteTopicRequest.newBuilder().setName("orders").build());
             eventually().until(() -> cluster.files(3).partitions().isEmpty());
             assertThat(differences(cluster, 3)).isEmpty();
+        }
+    }
+
+    @Test
+    void aDivergedVoterDoesNotMisleadAnObserver() throws Exception {
+        try (TestCluster cluster = new TestCluster(folder, 3).start(4)) {
+            ByteString topicId = cluster.create("orders", 4, 1, Map.of());
+            cluster.awaitStable();
+            List<String> onlyReplica = cluster.files(4).partitions();
+            cluster.stop(4);
+            cluster.stop(2);
+            AlteredMetadata.apply(cluster.files(2).root(), Commands.deleteTopic(ByteStrings.uuid(topicId)));
+            cluster.launch(2);
+            eventually().until(() -> !differences(cluster, 2).isEmpty());
+
+            cluster.startNode(4);
+
+            assertThat(cluster.metadata(4).getTopicsList()).hasSize(1);
+            assertThat(cluster.files(4).partitions()).hasSize(1).isEqualTo(onlyReplica);
         }
     }
 

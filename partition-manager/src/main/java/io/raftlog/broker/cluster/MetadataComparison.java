@@ -103,6 +103,9 @@ public final class MetadataComparison {
         }
         majority.ifPresent(right -> votes.values().removeIf(vote -> !vote.equals(right)));
         votes.values().removeIf(vote -> DigestMarker.differences(mine, vote).isEmpty());
+        if (votes.isEmpty() && majority.isEmpty() && difference != null) {
+            return; // The nodes that differed have stopped reporting, which does not make this node right.
+        }
         difference = votes.isEmpty()
                 ? null
                 : new Difference(
@@ -114,11 +117,16 @@ public final class MetadataComparison {
     }
 
     /**
-     * Whether this node may delete replicas or records because its metadata says so. A voter has its metadata from its own
-     * disk, so after a start it waits for the first comparison.
+     * See {@link io.raftlog.metadata.LatestMetadata#isTrusted}. A voter has its metadata from its own disk, so after a start
+     * it waits for the first comparison. An observer has it from a trusted voter.
      */
-    public boolean mayDelete() {
+    public boolean isTrusted() {
         return (compared || !voter) && difference == null;
+    }
+
+    /** Whether some voters have other metadata than this node, and no majority has the same. */
+    public boolean differs() {
+        return difference != null;
     }
 
     /** Whether a majority of the voters has other metadata than this node. */

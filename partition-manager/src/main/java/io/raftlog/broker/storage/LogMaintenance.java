@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -34,6 +33,7 @@ public final class LogMaintenance implements AutoCloseable {
      */
     private static final Duration DELETE_INTERVAL = Duration.ofSeconds(5);
 
+    /** Retention and compaction wait while the metadata is not {@linkplain LatestMetadata#isTrusted trusted}. */
     private static final Duration HOLD_BACKOFF = Duration.ofMillis(200);
 
     /**
@@ -60,7 +60,6 @@ public final class LogMaintenance implements AutoCloseable {
      * @param busy supplies the partitions that have applied commands lately
      * @param clock determines the age of records
      * @param bulk the executor on which large batches are compacted
-     * @param mayDelete whether this node trusts its metadata; retention and compaction wait while it does not
      * @param reports receives the rebuild requests for damaged replicas
      */
     public LogMaintenance(
@@ -71,7 +70,6 @@ public final class LogMaintenance implements AutoCloseable {
             InstantSource clock,
             PeriodicTasks tasks,
             Executor bulk,
-            BooleanSupplier mayDelete,
             Consumer<Command> reports) {
         NodeConfig.Maintenance settings = config.maintenance();
         this.replicas = replicas;
@@ -79,14 +77,14 @@ public final class LogMaintenance implements AutoCloseable {
         this.retention = new LogRetention(replicas::maintainer, LogPolicies.nodeDefaults(config), clock);
         this.retentionInterval = settings.retentionInterval();
         this.retentionTask =
-                tasks.create("retention", () -> mayDelete.getAsBoolean() ? retain(images.latest()) : HOLD_BACKOFF);
+                tasks.create("retention", () -> images.isTrusted() ? retain(images.latest()) : HOLD_BACKOFF);
         CompactionScheduler compactions = new CompactionScheduler(
                 replicas::maintainer,
                 () -> new LogCleaner(COMPACTION_MEMORY_BYTES, new Throttle(settings.compactionBytesPerSecond()), bulk),
                 settings.compactionInterval(),
                 clock);
-        this.compactionTask = tasks.create(
-                "compaction", () -> mayDelete.getAsBoolean() ? compactions.run(images.latest()) : HOLD_BACKOFF);
+        this.compactionTask =
+                tasks.create("compaction", () -> images.isTrusted() ? compactions.run(images.latest()) : HOLD_BACKOFF);
         this.scrub = new ReplicaScrubber(
                 config.nodeId(),
                 replicas::replicas,

@@ -24,10 +24,10 @@ class MetadataComparisonTest {
     @Test
     void aVoterDeletesNothingUntilAMajorityHasConfirmedItsState() {
         report(1, 10, 7);
-        assertThat(comparison.mayDelete()).isFalse();
+        assertThat(comparison.isTrusted()).isFalse();
 
         report(2, 10, 7);
-        assertThat(comparison.mayDelete()).isTrue();
+        assertThat(comparison.isTrusted()).isTrue();
     }
 
     @Test
@@ -40,11 +40,24 @@ class MetadataComparisonTest {
 
         report(1, 20, 9);
         assertThat(comparison.isOutvoted()).isTrue();
-        assertThat(comparison.mayDelete()).isFalse();
+        assertThat(comparison.isTrusted()).isFalse();
 
         report(2, 20, 9);
         assertThat(comparison.notices()).isEmpty();
-        assertThat(comparison.mayDelete()).isTrue();
+        assertThat(comparison.isTrusted()).isTrue();
+    }
+
+    @Test
+    void aDifferenceStaysIfTheOtherVotersStopReporting() {
+        report(1, 10, 8);
+        report(2, 10, 7);
+        report(3, 10, 7);
+
+        digests.clear();
+        reporting.clear();
+        report(1, 20, 8);
+
+        assertThat(comparison.isOutvoted()).isTrue();
     }
 
     @Test
@@ -54,7 +67,7 @@ class MetadataComparisonTest {
         assertThat(comparison.notices()).isEmpty();
         report(3, 10, 7);
         assertThat(comparison.notices()).isEmpty();
-        assertThat(comparison.mayDelete()).isTrue();
+        assertThat(comparison.isTrusted()).isTrue();
     }
 
     @Test
@@ -67,7 +80,7 @@ class MetadataComparisonTest {
         report(3, 10, 9);
         assertThat(notice()).contains("nodes [2, 3]", "no majority");
         assertThat(comparison.isOutvoted()).isFalse();
-        assertThat(comparison.mayDelete()).isFalse();
+        assertThat(comparison.isTrusted()).isFalse();
     }
 
     @Test
@@ -79,14 +92,14 @@ class MetadataComparisonTest {
         report(1, 10, 7);
 
         assertThat(comparison.notices()).isEmpty();
-        assertThat(comparison.mayDelete()).as("no other voter can report").isTrue();
+        assertThat(comparison.isTrusted()).as("no other voter can report").isTrue();
     }
 
     @Test
     void anObserverNeedsNoConfirmationButIsOutvotedToo() {
         voters = Set.of(2, 3, 4);
         update();
-        assertThat(comparison.mayDelete()).isTrue();
+        assertThat(comparison.isTrusted()).isTrue();
 
         report(1, 10, 8);
         report(2, 10, 7);

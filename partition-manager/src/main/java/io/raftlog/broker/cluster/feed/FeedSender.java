@@ -45,7 +45,7 @@ public final class FeedSender implements PeerPort.StreamHandler<FeedRequest, Fee
     private final Semaphore transfers = new Semaphore(MAX_STATE_TRANSFERS, true);
 
     /**
-     * @param replica this node's replica of the metadata; empty unless it votes
+     * @param replica this node's replica of the metadata; empty unless it votes and is trusted
      * @param leaderId the leader that the replica follows; 0 if it has none
      */
     public FeedSender(Supplier<Optional<MetadataStateMachine>> replica, IntSupplier leaderId) {
@@ -68,8 +68,9 @@ public final class FeedSender implements PeerPort.StreamHandler<FeedRequest, Fee
 
     private void respond(long index, PeerPort.Stream<FeedResponse, FeedRequest> stream)
             throws IOException, InterruptedException {
-        MetadataStateMachine machine =
-                replica.get().orElseThrow(() -> new IOException("this node does not vote in the metadata group"));
+        MetadataStateMachine machine = replica.get()
+                .orElseThrow(() -> new IOException(
+                        "this node does not vote in the metadata group, or its metadata is unconfirmed"));
         FeedLog feed = machine.feed();
         feed.await(index, MAX_WAIT);
         Optional<FeedChanges> changes = feed.after(index);

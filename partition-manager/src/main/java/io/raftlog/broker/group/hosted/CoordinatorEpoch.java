@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
@@ -59,12 +60,14 @@ final class CoordinatorEpoch implements AutoCloseable {
      * Starts loading the group log. Every operation fails until loading has finished.
      *
      * @param image the group log at the start of the epoch
+     * @param mayDelete whether the offsets of topics that the metadata lists as deleted may be deleted now
      * @param onFailure called when an append fails, which ends the epoch
      */
     CoordinatorEpoch(
             GroupLog log,
             GroupLogImage image,
             MetadataImage metadata,
+            BooleanSupplier mayDelete,
             GroupSettings settings,
             Authorizer authorizer,
             GroupLogPartition.OffsetTransactions transactions,
@@ -92,6 +95,7 @@ final class CoordinatorEpoch implements AutoCloseable {
                 .withCoordinatorShardBuilderSupplier(() -> new GroupShard.Builder(
                         shard(config, overrides.library(), authorizer),
                         metadata,
+                        mayDelete,
                         waiters,
                         settings,
                         overrides,

@@ -123,6 +123,7 @@ final class CoordinatorLifecycle implements MetadataLeadership {
                     log,
                     image,
                     images.latest(),
+                    images::isTrusted,
                     settings,
                     authorizer,
                     this::hasOffsets,

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
@@ -211,7 +212,15 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
      * next coordinator does the same check when it starts.
      */
     private void deleteOrphans() {
-        timer.schedule("clear-orphans", 0, TimeUnit.MILLISECONDS, true, CLEANUP_RETRY_BACKOFF_MS, () -> {
+        deleteOrphansAfter(0);
+    }
+
+    private void deleteOrphansAfter(long delayMs) {
+        timer.schedule("clear-orphans", delayMs, TimeUnit.MILLISECONDS, true, CLEANUP_RETRY_BACKOFF_MS, () -> {
+            if (!builder.mayDelete.getAsBoolean()) {
+                deleteOrphansAfter(CLEANUP_RETRY_BACKOFF_MS);
+                return new CoordinatorResult<>(List.of());
+            }
             var result = orphans.clear(pendingKeys());
             Set<Uuid> deleted =
                     topics.deletedTopics().stream().map(TopicsImage::uuid).collect(Collectors.toSet());
@@ -306,6 +315,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
     static final class Builder implements CoordinatorShardBuilder<GroupShard, CoordinatorRecord> {
         private final GroupCoordinatorShard.Builder library;
         private final MetadataImage topics;
+        private final BooleanSupplier mayDelete;
         private final HeartbeatWaiters waiters;
         private final GroupSettings settings;
         private final GroupOverrides overrides;
@@ -319,6 +329,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
         Builder(
                 GroupCoordinatorShard.Builder library,
                 MetadataImage topics,
+                BooleanSupplier mayDelete,
                 HeartbeatWaiters waiters,
                 GroupSettings settings,
                 GroupOverrides overrides,
@@ -327,6 +338,7 @@ final class GroupShard implements CoordinatorShard<CoordinatorRecord> {
             this.overrides = overrides;
             this.library = library;
             this.topics = topics;
+            this.mayDelete = mayDelete;
             this.waiters = waiters;
             this.settings = settings;
         }

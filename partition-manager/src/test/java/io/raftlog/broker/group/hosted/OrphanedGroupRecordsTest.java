@@ -50,6 +50,21 @@ class OrphanedGroupRecordsTest {
     }
 
     @Test
+    void offsetsStayWhileTheMetadataIsNotTrusted() {
+        commits(deleted, TOPIC);
+        groups.log.images.trustIf(() -> false);
+
+        groups.log.deleteTopic(TOPIC);
+        groups.run();
+        groups.advance(1_000);
+        assertThat(groups.log.waiting()).isZero();
+
+        groups.log.images.trustIf(() -> true);
+        groups.advance(1_000);
+        assertThat(groups.log.waiting()).isPositive();
+    }
+
+    @Test
     void aLostDeletionIsRetried() {
         commits(deleted, TOPIC);
 
