@@ -69,6 +69,7 @@ class ArchitectureRules {
             Map.entry("junit", "junit"),
             // This package has the annotations that assign the chaos tests to a tier.
             Map.entry("tier", "protocol"),
+            Map.entry("release", "chaos-tests"),
             Map.entry("chaos", "chaos-tests"));
 
     /**
