@@ -180,10 +180,19 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
 
     /** Returns the state for {@link MetadataCopy#install}; empty if no entry was applied yet. */
     public Optional<ByteString> observerState() {
-        return snapshot()
-                .map(MetadataSnapshot::withoutGroupRecords)
-                .map(MetadataSnapshotCodec::encode)
-                .map(UnsafeByteOperations::unsafeWrap);
+        MetadataSnapshot snapshot;
+        synchronized (this) {
+            if (applied == null) {
+                return Optional.empty();
+            }
+            snapshot = new MetadataSnapshot(
+                    applied,
+                    state.image(),
+                    new GroupLogImage(state.groupLogEpoch(), 0, List.of()),
+                    state.transactions().all(),
+                    state.transactionSenders());
+        }
+        return Optional.of(UnsafeByteOperations.unsafeWrap(MetadataSnapshotCodec.encode(snapshot)));
     }
 
     private boolean isApplied(EntryPosition position) {
