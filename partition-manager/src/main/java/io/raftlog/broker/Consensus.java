@@ -32,7 +32,6 @@ import io.raftlog.broker.storage.SeedSender;
 import io.raftlog.broker.storage.SeedThrottle;
 import io.raftlog.format.Format;
 import io.raftlog.log.Throttle;
-import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataLeadership;
@@ -91,7 +90,8 @@ record Consensus(
         images.listen(GroupNames.LOG::update);
         // The state machine is replaced whenever this node gets a new replica of the metadata.
         var machine = new AtomicReference<@Nullable MetadataStateMachine>();
-        var known = new KnownVoters(new LocalDisk(), storage.directory().root());
+        var known =
+                new KnownVoters(storage.directory().disk(), storage.directory().root());
         var comparison = new MetadataComparison(config.nodeId());
         images.trustIf(comparison::isTrusted);
         RaftHost host = startRaft(node, storage, metadataGroupId, leadership, known, machine, comparison);
@@ -194,6 +194,7 @@ record Consensus(
         RaftHost host = Listeners.raft(
                 new RaftHost.Config(
                         config.nodeId(),
+                        storage.directory().disk(),
                         storage.directory().raft(),
                         config.addresses().raftListen(),
                         node.budgets(),
@@ -261,7 +262,7 @@ record Consensus(
             return MetadataStateMachine.restore(
                     groupId,
                     node.images(),
-                    new MetadataSnapshotFile(new LocalDisk(), directory.metadata()),
+                    new MetadataSnapshotFile(directory.disk(), directory.metadata()),
                     new SeedReceiver(node.peerPort(), SeedSender.METADATA),
                     leadership);
         } catch (IOException e) {

@@ -16,6 +16,8 @@ import io.raftlog.broker.runtime.Resources;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.budget.HeapShare;
+import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.raft.FailStop;
@@ -100,20 +102,26 @@ public final class Node implements AutoCloseable {
      * fatal error, such as a failed disk write, the node halts the process.
      */
     public static Node start(NodeConfig config) throws NodeStartException {
-        return start(config, NotedHalt::new);
+        return launch(config, new LocalDisk(), NotedHalt::new);
     }
 
     /** @param failStop called instead of halting the process; for processes with more than one node */
     public static Node start(NodeConfig config, FailStop failStop) throws NodeStartException {
-        return start(config, notes -> failStop);
+        return start(config, new LocalDisk(), failStop);
     }
 
-    private static Node start(NodeConfig config, Function<HaltNotes, FailStop> failStop) throws NodeStartException {
+    /** @param disk has the data directory; for tests that simulate its faults */
+    public static Node start(NodeConfig config, Disk disk, FailStop failStop) throws NodeStartException {
+        return launch(config, disk, notes -> failStop);
+    }
+
+    private static Node launch(NodeConfig config, Disk disk, Function<HaltNotes, FailStop> failStop)
+            throws NodeStartException {
         LOG.info("starting node {} of cluster {}; set: {}", config.nodeId(), config.clusterId(), config.set());
         ReplacedClasses.require();
         Resources resources = new Resources();
         try {
-            Node node = wire(config, failStop, resources);
+            Node node = wire(config, disk, failStop, resources);
             node.startTasks();
             return node;
         } catch (NodeStartException | RuntimeException e) {
@@ -211,10 +219,10 @@ public final class Node implements AutoCloseable {
         stop(null);
     }
 
-    private static Node wire(NodeConfig config, Function<HaltNotes, FailStop> failStop, Resources resources)
+    private static Node wire(NodeConfig config, Disk disk, Function<HaltNotes, FailStop> failStop, Resources resources)
             throws NodeStartException {
         NodeContext context = NodeContext.create(config, resources);
-        Storage storage = Storage.open(context, failStop);
+        Storage storage = Storage.open(context, disk, failStop);
         HostedGroups coordinator = resources.add(HostedGroups.create(
                 config.timing().groups(),
                 context.authorizer(),

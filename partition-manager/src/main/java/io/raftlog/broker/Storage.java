@@ -21,8 +21,8 @@ import io.raftlog.budget.HeapShare;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.log.IndexBudget;
 import io.raftlog.log.LogSettings;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.FileCache;
-import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.metadata.ReplicationQuota;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
@@ -57,10 +57,10 @@ record Storage(
     private static final int MAX_SEED_DOWNLOADS = 2;
 
     /** Opens and locks the data directory. Replicas are opened later, together with their Raft groups. */
-    static Storage open(NodeContext node, Function<HaltNotes, FailStop> halting) throws NodeStartException {
+    static Storage open(NodeContext node, Disk disk, Function<HaltNotes, FailStop> halting) throws NodeStartException {
         NodeConfig config = node.config();
-        DataDirectory directory = node.resources().add(DataDirectory.open(config));
-        Generation generation = Generation.open(config.nodeId(), new LocalDisk(), directory.root(), directory::hasData);
+        DataDirectory directory = node.resources().add(DataDirectory.open(config, disk));
+        Generation generation = Generation.open(config.nodeId(), disk, directory.root(), directory::hasData);
         HaltHistory halts = HaltHistory.open(directory, config.nodeId());
         node.notices().add(halts::notices);
         FailStop failStop = halting.apply(halts.notes());
@@ -93,6 +93,7 @@ record Storage(
                         proposalRounds(node)),
                 node.threads().commits(),
                 new PartitionReplica.Seeds(
+                        disk,
                         new SeedReceiver(
                                 node.peerPort(),
                                 SeedSender.PARTITIONS,
@@ -122,7 +123,7 @@ record Storage(
                 HeapShare.SEGMENTS,
                 () -> ReplicaStateLimits.segmentBytes(replicas),
                 "raise segment.bytes and segment.ms of topics with many segments, or raise the heap");
-        var epochs = new DirectoryEpochs(new LocalDisk(), directory.raft(), directory.hasData());
+        var epochs = new DirectoryEpochs(disk, directory.raft(), directory.hasData());
         return new Storage(directory, generation, epochs, halts, failStop, space, replicas, state);
     }
 

@@ -31,6 +31,7 @@ public final class MetadataSeed implements Closeable {
         this.file = file;
         this.seeding = new ReplicaSeeding(
                 groupId,
+                file.disk(),
                 file.path(),
                 source,
                 () -> Long.MAX_VALUE,

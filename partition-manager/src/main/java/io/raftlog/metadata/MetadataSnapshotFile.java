@@ -31,6 +31,10 @@ public final class MetadataSnapshotFile {
         this.file = new ChecksummedFile(disk, directory.resolve("snapshot"), MAGIC, Format.METADATA_SNAPSHOT.newest());
     }
 
+    Disk disk() {
+        return disk;
+    }
+
     Path directory() {
         return directory;
     }

@@ -55,11 +55,12 @@ public final class PartitionReplica implements LocalPartition {
      * The dependencies for seeding, in which a replica that cannot catch up from the Raft log downloads the files of
      * another replica.
      *
+     * @param disk has the files of the replica and of its seeds
      * @param executors for each partition, runs the blocking downloads; a thread count limits the number of concurrent downloads
      */
-    public record Seeds(SeedSource source, ReplicaSpace space, Function<PartitionId, Executor> executors) {
+    public record Seeds(Disk disk, SeedSource source, ReplicaSpace space, Function<PartitionId, Executor> executors) {
         public Seeds(SeedSource source, ReplicaSpace space, Executor executor) {
-            this(source, space, (Function<PartitionId, Executor>) id -> executor);
+            this(new LocalDisk(), source, space, (Function<PartitionId, Executor>) id -> executor);
         }
     }
 
@@ -128,7 +129,7 @@ public final class PartitionReplica implements LocalPartition {
             PartitionId id, Path directory, Settings settings, Executor executor, Seeds seeds, Observer observer)
             throws IOException {
         var seed = new ReplicaSeed(id, directory, settings.log(), seeds);
-        return open(id, directory, settings, executor, new LocalDisk(observer::forced), seed);
+        return open(id, directory, settings, executor, seeds.disk().timingForces(observer::forced), seed);
     }
 
     /** Like {@link #open(PartitionId, Path, Settings, Executor, Seeds, Observer)}, without seeding from other nodes. */

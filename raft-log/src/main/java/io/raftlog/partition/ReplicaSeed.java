@@ -9,7 +9,6 @@ import io.raftlog.log.RemovedTombstones;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
-import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.seed.RaftLogHolds;
 import io.raftlog.partition.seed.ReplicaSeeding;
@@ -42,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class ReplicaSeed implements Closeable {
-    private final Disk disk = new LocalDisk();
+    private final Disk disk;
     private final Path directory;
     private final LogSettings settings;
     private final ReplicaSeeding seeding;
@@ -55,12 +54,14 @@ final class ReplicaSeed implements Closeable {
     private volatile long endOffset;
 
     ReplicaSeed(PartitionId id, Path directory, LogSettings settings, PartitionReplica.Seeds seeds) {
+        this.disk = seeds.disk();
         this.directory = directory;
         this.settings = settings;
         this.space = seeds.space();
         this.source = seeds.source();
         this.seeding = new ReplicaSeeding(
                 id.asUuid(),
+                disk,
                 directory,
                 this::open,
                 seeds.space(),

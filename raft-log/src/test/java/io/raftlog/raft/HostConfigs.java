@@ -2,6 +2,7 @@ package io.raftlog.raft;
 
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.format.Format;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.host.RaftHost;
@@ -39,6 +40,7 @@ public final class HostConfigs {
             ClusterNodes nodes) {
         return new RaftHost.Config(
                 nodeId,
+                new LocalDisk(),
                 directory,
                 bind,
                 NodeBudgets.ofHeap(),

@@ -4,6 +4,7 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.common.FileTree;
 import io.raftlog.common.OwnerOnly;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.seed.SeedInstallation;
@@ -63,11 +64,13 @@ public final class DataDirectory implements AutoCloseable {
     private static final String DIVERGED = "diverged";
     private static final String NEW_REPLICAS = "new-replicas";
 
+    private final Disk disk;
     private final Path root;
     private final FileChannel lock;
     private final NodeIdentity identity;
 
-    private DataDirectory(Path root, FileChannel lock, NodeIdentity identity) {
+    private DataDirectory(Disk disk, Path root, FileChannel lock, NodeIdentity identity) {
+        this.disk = disk;
         this.root = root;
         this.lock = lock;
         this.identity = identity;
@@ -75,13 +78,18 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Opens a node's directory, or creates it. Refuses one that belongs to another node or is in use. */
     public static DataDirectory open(NodeConfig config) throws NodeStartException {
+        return open(config, new LocalDisk());
+    }
+
+    /** Like {@link #open(NodeConfig)}, on the given disk. */
+    public static DataDirectory open(NodeConfig config, Disk disk) throws NodeStartException {
         Path root = config.dataDirectory();
         FileChannel lock = null;
         try {
             OwnerOnly.createDirectory(root);
             lock = lock(root);
             NodeIdentity identity = NodeIdentity.readOrWrite(root, config);
-            DataDirectory directory = new DataDirectory(root, lock, identity);
+            DataDirectory directory = new DataDirectory(disk, root, lock, identity);
             OwnerOnly.createDirectory(directory.raft());
             OwnerOnly.createDirectory(directory.metadata());
             OwnerOnly.createDirectory(directory.partitions());
@@ -108,6 +116,11 @@ public final class DataDirectory implements AutoCloseable {
         return identity.directoryId();
     }
 
+    /** The disk that all parts of the node use for the files in this directory. */
+    public Disk disk() {
+        return disk;
+    }
+
     public Path root() {
         return root;
     }
@@ -128,7 +141,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     public NewReplicas newReplicas() {
-        return new NewReplicas(new LocalDisk(), root.resolve(NEW_REPLICAS));
+        return new NewReplicas(disk, root.resolve(NEW_REPLICAS));
     }
 
     /** Makes the next start treat no replica as new, because a stale directory has forgotten which ones were opened. */

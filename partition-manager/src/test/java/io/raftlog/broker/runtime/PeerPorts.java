@@ -2,6 +2,7 @@ package io.raftlog.broker.runtime;
 
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.format.Format;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
@@ -95,6 +96,7 @@ public final class PeerPorts implements AutoCloseable {
             ClusterNodes nodes) {
         return new RaftHost.Config(
                 nodeId,
+                new LocalDisk(),
                 directory,
                 bind,
                 NodeBudgets.ofHeap(),

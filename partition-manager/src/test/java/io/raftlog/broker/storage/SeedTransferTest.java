@@ -9,6 +9,7 @@ import io.raftlog.broker.runtime.PeerPorts;
 import io.raftlog.log.BatchSpan;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.partition.seed.RaftLogHolds;
 import io.raftlog.partition.seed.ReplicaSeeding;
 import io.raftlog.partition.seed.ReplicaSpace;
@@ -117,7 +118,13 @@ class SeedTransferTest {
     void aReplicaIsCopiedByteForByte() throws Exception {
         Path replica = Files.createDirectory(folder.resolve("replica"));
         try (var seeding = new ReplicaSeeding(
-                GROUP, replica, source, UNLIMITED_SPACE, executor, (directory, manifest, wanted) -> {})) {
+                GROUP,
+                new LocalDisk(),
+                replica,
+                source,
+                UNLIMITED_SPACE,
+                executor,
+                (directory, manifest, wanted) -> {})) {
             await().atMost(DEADLINE)
                     .until(() -> seeding.ready(List.of(1), POSITION.index()).equals(Optional.of(POSITION)));
             seeding.install();
@@ -135,7 +142,13 @@ class SeedTransferTest {
         Path replica = Files.createDirectory(folder.resolve("replica"));
         SeedSource flaky = (nodeId, groupId, index) -> new BreakingSession(source.open(nodeId, groupId, index), 7);
         try (var seeding = new ReplicaSeeding(
-                GROUP, replica, flaky, UNLIMITED_SPACE, executor, (directory, manifest, wanted) -> {})) {
+                GROUP,
+                new LocalDisk(),
+                replica,
+                flaky,
+                UNLIMITED_SPACE,
+                executor,
+                (directory, manifest, wanted) -> {})) {
             await().atMost(DEADLINE).until(() -> seeding.ready(List.of(1), 1).isPresent());
             seeding.install();
         }
@@ -263,7 +276,13 @@ class SeedTransferTest {
         var metadata = new SeedReceiver(CompletableFuture.completedFuture(receiver), SeedSender.METADATA);
 
         try (var seeding = new ReplicaSeeding(
-                GROUP, folder.resolve("replica"), metadata, UNLIMITED_SPACE, executor, (dir, manifest, wanted) -> {})) {
+                GROUP,
+                new LocalDisk(),
+                folder.resolve("replica"),
+                metadata,
+                UNLIMITED_SPACE,
+                executor,
+                (dir, manifest, wanted) -> {})) {
             await().atMost(DEADLINE).until(() -> seeding.ready(List.of(1), 1).isPresent());
 
             assertThat(Arrays.equals(Files.readAllBytes(seeding.incoming().resolve(SeedFile.CHECKPOINT)), state))

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.LongConsumer;
 
 /**
  * The file operations of a partition log. Tests implement this interface with disks that fail, or that lose unforced
@@ -32,6 +33,14 @@ public interface Disk {
 
     /** Creates the directory and its missing parents, durably. Does nothing if it exists. */
     void createDirectories(Path directory) throws IOException;
+
+    /**
+     * Returns a view of this disk that reports the duration of each {@link DiskFile#force} in nanoseconds, on the forcing
+     * thread. A simulated disk reports nothing.
+     */
+    default Disk timingForces(LongConsumer onForce) {
+        return this;
+    }
 
     boolean isDirectory(Path path);
 

@@ -30,6 +30,11 @@ public final class LocalDisk implements Disk {
     }
 
     @Override
+    public Disk timingForces(LongConsumer observer) {
+        return new LocalDisk(observer);
+    }
+
+    @Override
     public void createDirectories(Path directory) throws IOException {
         Path parent = directory.toAbsolutePath().getParent();
         if (parent == null) {

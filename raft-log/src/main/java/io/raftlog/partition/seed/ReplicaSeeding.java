@@ -1,7 +1,6 @@
 package io.raftlog.partition.seed;
 
 import io.raftlog.log.disk.Disk;
-import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.EntryPosition;
 import java.io.Closeable;
 import java.io.IOException;
@@ -48,8 +47,13 @@ public final class ReplicaSeeding implements Closeable {
      *     time
      */
     public ReplicaSeeding(
-            UUID groupId, Path replica, SeedSource source, ReplicaSpace space, Executor executor, SeedCheck check) {
-        Disk disk = new LocalDisk();
+            UUID groupId,
+            Disk disk,
+            Path replica,
+            SeedSource source,
+            ReplicaSpace space,
+            Executor executor,
+            SeedCheck check) {
         this.groupId = groupId;
         this.source = source;
         this.executor = executor;

@@ -1,7 +1,6 @@
 package io.raftlog.raft.host;
 
 import io.raftlog.log.disk.CorruptLogException;
-import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.ReplicaHistory;
@@ -43,7 +42,7 @@ final class GatedGroups implements AutoCloseable {
     static GatedGroups open(RaftHost.Config config, Function<UUID, ReplicatedStateMachine> machines)
             throws IOException {
         var gate = StartGate.open(
-                new LocalDisk(),
+                config.disk(),
                 config.directory(),
                 failure -> config.failStop().halt("writing a durable mark failed", failure));
         var groups = new GatedGroups(gate, machines);

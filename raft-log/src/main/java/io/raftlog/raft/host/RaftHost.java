@@ -2,6 +2,7 @@ package io.raftlog.raft.host;
 
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
@@ -77,6 +78,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public record Config(
             int nodeId,
+            Disk disk,
             Path directory,
             NodeAddress bind,
             NodeBudgets budgets,

@@ -53,7 +53,8 @@ final class StateMachines implements AutoCloseable {
         this.closes = closes;
         this.checkpointer = checkpointer;
         this.activity = activity;
-        this.journals = new Journals(StartGate.journalsIn(config.directory()), config.raftLog(), config.failStop());
+        this.journals = new Journals(
+                config.disk(), StartGate.journalsIn(config.directory()), config.raftLog(), config.failStop());
     }
 
     /** Called by Ratis when it opens a group, which must have passed the start gate. */
@@ -65,6 +66,7 @@ final class StateMachines implements AutoCloseable {
         RatisStateMachine adapter = machine instanceof LogBackedStateMachine logBacked
                 ? new RatisLogBackedStateMachine(
                         logBacked,
+                        config.disk(),
                         admitted.mark(),
                         journals::open,
                         config.failStop(),
@@ -74,6 +76,7 @@ final class StateMachines implements AutoCloseable {
                         new RatisLogBackedStateMachine.Shared(reads, unreplicated))
                 : new RatisStateMachine(
                         machine,
+                        config.disk(),
                         admitted.mark(),
                         journals::open,
                         config.failStop(),

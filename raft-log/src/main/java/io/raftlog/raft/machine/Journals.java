@@ -2,7 +2,6 @@ package io.raftlog.raft.machine;
 
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.log.disk.Disk;
-import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.journal.Journal;
@@ -46,7 +45,7 @@ public final class Journals implements AutoCloseable {
 
     private static final int SAVE_THREADS = 4;
 
-    private final Disk disk = new LocalDisk();
+    private final Disk disk;
     private final ExecutorService partitionsWriter = Executors.newSingleThreadExecutor(DaemonThreads.named("journal"));
     private final ExecutorService metadataWriter =
             Executors.newSingleThreadExecutor(DaemonThreads.named("journal-metadata"));
@@ -64,12 +63,13 @@ public final class Journals implements AutoCloseable {
     private volatile LongConsumer onForce = nanos -> {};
 
     /** @param directory an existing, empty directory for the journals' files */
-    public Journals(Path directory, RaftLogPolicy policy, FailStop failStop) {
+    public Journals(Disk disk, Path directory, RaftLogPolicy policy, FailStop failStop) {
+        this.disk = disk;
         // On demand, a thread could be needed while a hundred groups elect their leaders, when starting one is slow.
         forces.prestartAllCoreThreads();
         long maxBytes = Math.max(policy.checkpointBytes(), directory.toFile().getTotalSpace() / MAX_DISK_FRACTION);
         this.partitions = new Journal(
-                new LocalDisk(nanos -> onForce.accept(nanos)),
+                disk.timingForces(nanos -> onForce.accept(nanos)),
                 directory.resolve("partitions"),
                 Math.min(maxBytes, PARTITIONS_FILE_FACTOR * policy.checkpointBytes()),
                 new Journal.Threads(partitionsWriter, forces, saves),

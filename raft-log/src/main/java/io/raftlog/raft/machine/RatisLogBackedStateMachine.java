@@ -1,6 +1,7 @@
 package io.raftlog.raft.machine;
 
 import io.raftlog.budget.HeapShare;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.DamagedEntryException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
@@ -60,6 +61,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
 
     public RatisLogBackedStateMachine(
             LogBackedStateMachine machine,
+            Disk disk,
             DurableMark mark,
             LogOpener logs,
             FailStop failStop,
@@ -67,7 +69,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
             Checkpointer checkpointer,
             IntSupplier clusterLevel,
             Shared shared) {
-        super(machine, mark, logs, failStop, closingExpected, checkpointer, clusterLevel);
+        super(machine, disk, mark, logs, failStop, closingExpected, checkpointer, clusterLevel);
         this.machine = machine;
         this.reads = shared.reads();
         this.recent = new UnreplicatedData(shared.unreplicated(), MAX_UNREPLICATED_BYTES);

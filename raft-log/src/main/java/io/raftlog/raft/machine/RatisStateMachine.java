@@ -1,6 +1,6 @@
 package io.raftlog.raft.machine;
 
-import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.GroupActivity;
@@ -80,6 +80,7 @@ public class RatisStateMachine extends BaseStateMachine
     }
 
     private final ReplicatedStateMachine machine;
+    private final Disk disk;
     private final FailStop failStop;
     private final BooleanSupplier closingExpected;
     private final Checkpointer checkpointer;
@@ -109,6 +110,7 @@ public class RatisStateMachine extends BaseStateMachine
      */
     public RatisStateMachine(
             ReplicatedStateMachine machine,
+            Disk disk,
             DurableMark mark,
             LogOpener logs,
             FailStop failStop,
@@ -116,6 +118,7 @@ public class RatisStateMachine extends BaseStateMachine
             Checkpointer checkpointer,
             IntSupplier clusterLevel) {
         this.machine = machine;
+        this.disk = disk;
         this.mark = mark;
         this.logs = logs;
         this.failStop = failStop;
@@ -132,7 +135,7 @@ public class RatisStateMachine extends BaseStateMachine
     @Override
     public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage) throws IOException {
         super.initialize(server, groupId, storage);
-        votes = VoteFile.open(new LocalDisk(), storage.getStorageDir().getRoot().toPath());
+        votes = VoteFile.open(disk, storage.getStorageDir().getRoot().toPath());
         getLifeCycle().transition(LifeCycle.State.STARTING);
         var opened = new RatisGroup(server, groupId, clusterLevel, this::wakeCheck);
         group = opened;

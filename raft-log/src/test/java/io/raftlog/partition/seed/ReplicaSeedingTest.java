@@ -3,6 +3,7 @@ package io.raftlog.partition.seed;
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.EntryPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -33,6 +34,7 @@ class ReplicaSeedingTest {
 
         try (var seeding = new ReplicaSeeding(
                 new UUID(1, 1),
+                new LocalDisk(),
                 folder.resolve("replica"),
                 source,
                 () -> Long.MAX_VALUE,
@@ -56,6 +58,7 @@ class ReplicaSeedingTest {
         ExecutorService executor = Executors.newSingleThreadExecutor();
         var seeding = new ReplicaSeeding(
                 new UUID(1, 1),
+                new LocalDisk(),
                 folder.resolve("replica"),
                 paused,
                 () -> Long.MAX_VALUE,

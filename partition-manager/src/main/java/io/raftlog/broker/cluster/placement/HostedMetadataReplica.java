@@ -4,7 +4,6 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.SeedReceiver;
 import io.raftlog.broker.storage.SeedSender;
-import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.metadata.MetadataSeed;
 import io.raftlog.metadata.MetadataSnapshotFile;
 import io.raftlog.raft.RaftMember;
@@ -72,7 +71,7 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
     public MetadataSeed newSeed() throws IOException {
         return new MetadataSeed(
                 groupId,
-                new MetadataSnapshotFile(new LocalDisk(), directory.metadata()),
+                new MetadataSnapshotFile(directory.disk(), directory.metadata()),
                 new SeedReceiver(CompletableFuture.completedFuture(host.peers().port()), SeedSender.METADATA));
     }
 

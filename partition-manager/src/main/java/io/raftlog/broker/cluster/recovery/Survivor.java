@@ -9,7 +9,6 @@ import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.Generation;
 import io.raftlog.broker.storage.OpenReplicas;
 import io.raftlog.common.DaemonThreads;
-import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataCodec;
 import io.raftlog.metadata.MetadataImage;
@@ -194,7 +193,7 @@ public final class Survivor implements AutoCloseable {
         }
         UUID group = metadata.groupId();
         ByteString image = MetadataReplay.replay(
-                new MetadataSnapshotFile(new LocalDisk(), directory.metadata()),
+                new MetadataSnapshotFile(directory.disk(), directory.metadata()),
                 index -> groups.commandsAfter(group, index));
         if (groups.state(group).map(ReplicaState::last).equals(Optional.of(last))) {
             latestReplay = new SoftReference<>(new Replayed(last, image));
