@@ -284,7 +284,7 @@ final class LogRecovery {
             return Optional.empty();
         }
         Optional<SegmentIndexes> loaded =
-                SegmentIndexes.load(disk, files, size, Long.MAX_VALUE, settings.indexIntervalBytes(), names);
+                SegmentIndexes.loadActive(disk, files, size, durableBelow, settings.indexIntervalBytes(), names);
         if (loaded.isEmpty()) {
             return Optional.empty();
         }

@@ -377,6 +377,7 @@ public final class PartitionLog implements Closeable {
     private void deleteIndexes(SegmentFiles files) throws IOException {
         disk.delete(files.offsetIndex());
         disk.delete(files.timeIndex());
+        disk.delete(files.checksum());
     }
 
     /**

@@ -230,7 +230,7 @@ public final class Segment {
         int near = indexes.floorPosition(endOffset, maxEnd);
         if (near > firstEnd) {
             BatchCursor cursor = cursor(near, limit);
-            // Index files have no checksum, so check the batch at the indexed position before relying on it.
+            // Index files of 0.9.0 had no checksum, so check the batch at the indexed position before relying on it.
             if (cursor.beginsBy(endOffset)) {
                 return lastEnd(cursor, near, endOffset, maxEnd);
             }
@@ -377,8 +377,8 @@ public final class Segment {
     }
 
     /**
-     * Runs {@code walk} on a cursor at or shortly before the batch that contains {@code offset}. Index files have no
-     * checksum: if the index does not point to a valid batch, the cursor starts at the segment's first batch.
+     * Runs {@code walk} on a cursor at or shortly before the batch that contains {@code offset}. Index files of 0.9.0
+     * had no checksum: if the index does not point to a valid batch, the cursor starts at the segment's first batch.
      */
     <T> T walk(long offset, int limit, Walk<T> walk) throws IOException {
         int from = Math.min(indexes.floorPosition(offset), limit);

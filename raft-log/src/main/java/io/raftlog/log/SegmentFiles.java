@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  */
 public record SegmentFiles(Path directory, long baseOffset) {
     private static final Pattern LOG = Pattern.compile("(\\d{20})\\.log");
-    private static final Pattern INDEX = Pattern.compile("(\\d{20})\\.(?:time|txn)?index");
+    private static final Pattern INDEX = Pattern.compile("(\\d{20})\\.(?:index|timeindex|txnindex|checksum)");
     private static final Pattern SWAPPED = Pattern.compile("(\\d{20})\\.log\\.swap");
     private static final String TEMPORARY = ".tmp";
     private static final String CLEANED = ".log.cleaned";
@@ -47,6 +47,11 @@ public record SegmentFiles(Path directory, long baseOffset) {
         return named(".txnindex");
     }
 
+    /** The file of the {@link IndexChecksum}. */
+    Path checksum() {
+        return named(".checksum");
+    }
+
     private Path named(String suffix) {
         return directory.resolve(String.format("%020d", baseOffset) + suffix);
     }
@@ -68,7 +73,7 @@ public record SegmentFiles(Path directory, long baseOffset) {
         return baseIn(LOG.matcher(name));
     }
 
-    /** The base offset in the name of an index file of any kind; empty for other files. */
+    /** The base offset in the name of an index file of any kind, or of their checksum; empty for other files. */
     static Optional<Long> baseOfIndex(String name) {
         return baseIn(INDEX.matcher(name));
     }

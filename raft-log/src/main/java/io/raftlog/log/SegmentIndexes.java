@@ -1,5 +1,6 @@
 package io.raftlog.log;
 
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import java.io.IOException;
@@ -10,6 +11,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A segment's indexes. They are written to files when the segment is sealed or closed. Each
@@ -20,9 +23,20 @@ import java.util.concurrent.atomic.AtomicReference;
  * the offset and time indexes are written, and is deleted only with its segment. So if those two indexes exist without
  * a transaction index, the segment has no abort marker.
  *
+ * <p>An {@link IndexChecksum} is written last. Entries that it does not cover are {@linkplain IndexComparison compared} with
+ * the log file when they are loaded.
+ *
  * <p>Safe for a single writer and concurrent readers. Any thread may call {@link #downsample}.
  */
 public final class SegmentIndexes {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentIndexes.class);
+
+    /**
+     * The size up to which a segment without a checksum is scanned when it is loaded. Scanning all of them would delay the first
+     * start after 0.9.0 by hours.
+     */
+    static final int MAX_SCANNED_BYTES = 1 << 20;
+
     private final int intervalBytes;
     private final TransactionIndex transactions;
 
@@ -37,6 +51,10 @@ public final class SegmentIndexes {
     private int bytesSinceEntry;
     private volatile long maxTimestamp;
     private long maxTimestampOffset;
+
+    // The end of the last batch that was added.
+    private long endOffset;
+    private int endPosition;
     /** Whether {@link #save} has written the complete index files. Guarded by {@code this}. */
     private boolean saved;
     /** Whether a transaction index file may exist. Guarded by this. */
@@ -65,39 +83,122 @@ public final class SegmentIndexes {
      */
     static SegmentIndexes replacing(SegmentFiles files, int intervalBytes, Collection<String> present) {
         SegmentIndexes indexes = new SegmentIndexes(files.baseOffset(), intervalBytes);
-        indexes.transactionsSaved =
-                present.contains(String.valueOf(files.transactionIndex().getFileName()));
+        indexes.transactionsSaved = has(present, files.transactionIndex());
         return indexes;
     }
 
     /**
-     * Loads the index files. Returns empty if a file is missing, or is inconsistent with the segment's size or with
-     * {@code nextOffset}.
+     * Loads the index files of a sealed segment. Returns empty if they must be rebuilt: a file is missing or unreadable, or does
+     * not match the checksum or the log file.
+     *
+     * @param present the names of the files in the directory
      */
     static Optional<SegmentIndexes> load(
+            Disk disk, SegmentFiles files, int logBytes, long nextOffset, int intervalBytes, Collection<String> present)
+            throws IOException {
+        Optional<SegmentIndexes> loaded = parse(disk, files, logBytes, nextOffset, intervalBytes, present);
+        if (loaded.isEmpty()) {
+            return loaded;
+        }
+        Evidence evidence = loaded.get().check(disk, files, logBytes, nextOffset, present);
+        if (evidence == Evidence.COMPARED) {
+            loaded.get().addChecksum(disk, files, logBytes, nextOffset);
+        }
+        return evidence == Evidence.MISMATCH ? Optional.empty() : loaded;
+    }
+
+    /**
+     * Like {@link #load}, for the active segment. Only the entries below {@code durableBelow} are checked, so the caller must
+     * {@linkplain #truncateTo truncate} the result to that offset.
+     */
+    static Optional<SegmentIndexes> loadActive(
             Disk disk,
             SegmentFiles files,
-            long logBytes,
-            long nextOffset,
+            int logBytes,
+            long durableBelow,
             int intervalBytes,
             Collection<String> present)
             throws IOException {
-        if (!present.contains(String.valueOf(files.offsetIndex().getFileName()))
-                || !present.contains(String.valueOf(files.timeIndex().getFileName()))) {
+        Optional<SegmentIndexes> loaded = parse(disk, files, logBytes, Long.MAX_VALUE, intervalBytes, present);
+        return loaded.isEmpty() || loaded.get().check(disk, files, logBytes, durableBelow, present) == Evidence.MISMATCH
+                ? Optional.empty()
+                : loaded;
+    }
+
+    private static Optional<SegmentIndexes> parse(
+            Disk disk, SegmentFiles files, int logBytes, long nextOffset, int intervalBytes, Collection<String> present)
+            throws IOException {
+        if (!has(present, files.offsetIndex()) || !has(present, files.timeIndex())) {
             return Optional.empty();
         }
-        Optional<OffsetIndex> offsets = content(disk, files.offsetIndex(), logBytes)
-                .flatMap(bytes -> OffsetIndex.parse(files.baseOffset(), bytes, logBytes));
-        Optional<TimeIndex> times = content(disk, files.timeIndex(), logBytes)
-                .flatMap(bytes -> TimeIndex.parse(files.baseOffset(), bytes, nextOffset));
-        Optional<TransactionIndex> transactions =
-                present.contains(String.valueOf(files.transactionIndex().getFileName()))
-                        ? readTransactions(disk, files, logBytes, nextOffset)
-                        : Optional.of(new TransactionIndex());
-        if (offsets.isEmpty() || times.isEmpty() || transactions.isEmpty()) {
+        try {
+            Optional<OffsetIndex> offsets = content(disk, files.offsetIndex(), logBytes)
+                    .flatMap(bytes -> OffsetIndex.parse(files.baseOffset(), bytes, logBytes));
+            Optional<TimeIndex> times = content(disk, files.timeIndex(), logBytes)
+                    .flatMap(bytes -> TimeIndex.parse(files.baseOffset(), bytes, nextOffset));
+            Optional<TransactionIndex> transactions = has(present, files.transactionIndex())
+                    ? readTransactions(disk, files, logBytes, nextOffset)
+                    : Optional.of(new TransactionIndex());
+            if (offsets.isEmpty() || times.isEmpty() || transactions.isEmpty()) {
+                return Optional.empty();
+            }
+            var indexes = new SegmentIndexes(offsets.get(), times.get(), transactions.get(), intervalBytes);
+            indexes.endOffset = nextOffset;
+            indexes.endPosition = logBytes;
+            return Optional.of(indexes);
+        } catch (CorruptLogException unreadable) {
             return Optional.empty();
         }
-        return Optional.of(new SegmentIndexes(offsets.get(), times.get(), transactions.get(), intervalBytes));
+    }
+
+    private static boolean has(Collection<String> present, Path file) {
+        return present.contains(String.valueOf(file.getFileName()));
+    }
+
+    /** What is known about loaded indexes. */
+    private enum Evidence {
+        /** The checksum covers them, and matches. */
+        CHECKSUM,
+        /** What no checksum covers agrees with the log file. */
+        COMPARED,
+        /** A damaged batch has prevented the comparison. It would prevent a rebuild too. */
+        DAMAGED_LOG,
+        MISMATCH
+    }
+
+    private Evidence check(Disk disk, SegmentFiles files, int logBytes, long below, Collection<String> present)
+            throws IOException {
+        Optional<IndexChecksum> checksum = has(present, files.checksum())
+                ? IndexChecksum.read(disk, files.checksum()).filter(found -> found.minLogBytes() <= logBytes)
+                : Optional.empty();
+        long covered = checksum.map(IndexChecksum::endOffset).orElse(files.baseOffset());
+        try {
+            int transactionsCrc = transactions.crcBelow(covered, TransactionIndex.Source.of(disk, files));
+            if (checksum.isPresent() && !checksum.get().matches(offsets, times, transactionsCrc)) {
+                return Evidence.MISMATCH;
+            }
+            if (covered >= below) {
+                return Evidence.CHECKSUM;
+            }
+            var comparison = new IndexComparison(disk, files, logBytes, this);
+            boolean matches = checksum.isPresent() || logBytes <= MAX_SCANNED_BYTES
+                    ? comparison.matchesBatches(covered, below)
+                    : comparison.matchesMarkers();
+            return matches ? Evidence.COMPARED : Evidence.MISMATCH;
+        } catch (CorruptLogException e) {
+            return e.file().equals(files.log()) ? Evidence.DAMAGED_LOG : Evidence.MISMATCH;
+        }
+    }
+
+    /** Writes the checksum of loaded files, so that they are compared with the log file only once. */
+    private void addChecksum(Disk disk, SegmentFiles files, int logBytes, long nextOffset) {
+        try {
+            ByteBuffer checksum = checksum(disk, files, nextOffset, logBytes, offsets.toBytes(), times.toBytes());
+            write(disk, files.checksum(), file -> file.write(List.of(checksum), 0));
+        } catch (IOException e) {
+            // A full disk must not keep the log from opening.
+            LOG.warn("{} could not be written; the next start tries again: {}", files.checksum(), e.toString());
+        }
     }
 
     private static Optional<TransactionIndex> readTransactions(
@@ -140,6 +241,8 @@ public final class SegmentIndexes {
             bytesSinceEntry = 0;
         }
         bytesSinceEntry += batch.sizeBytes();
+        endOffset = batch.nextOffset();
+        endPosition = position + batch.sizeBytes();
     }
 
     private void noteTimestamp(BatchSpan batch) {
@@ -219,6 +322,8 @@ public final class SegmentIndexes {
             offsets.truncateTo(position);
             times.truncateTo(offset);
         }
+        endOffset = offset;
+        endPosition = position;
         // Readers must never see less than the largest timestamp of the remaining batches.
         long largest = times.lastTimestamp();
         maxTimestampOffset = times.lastOffset();
@@ -243,7 +348,7 @@ public final class SegmentIndexes {
         saved = true;
         saveTransactionsBelow(Long.MAX_VALUE, disk, files);
         times.addIfLater(maxTimestamp, maxTimestampOffset);
-        write(disk, files, offsets.toBytes(), times.toBytes());
+        write(disk, files, endOffset, endPosition, offsets.toBytes(), times.toBytes());
     }
 
     /**
@@ -254,28 +359,58 @@ public final class SegmentIndexes {
     synchronized void saveBelow(long offset, Disk disk, SegmentFiles files) throws IOException {
         if (!saved) {
             saveTransactionsBelow(offset, disk, files);
-            write(disk, files, offsets.toBytesBelow(offset), times.toBytesBelow(offset));
+            write(
+                    disk,
+                    files,
+                    offset,
+                    offsets.floorPosition(offset - 1),
+                    offsets.toBytesBelow(offset),
+                    times.toBytesBelow(offset));
         }
     }
 
-    private void write(Disk disk, SegmentFiles files, ByteBuffer offsetEntries, ByteBuffer timeEntries)
+    private void write(
+            Disk disk,
+            SegmentFiles files,
+            long below,
+            int minLogBytes,
+            ByteBuffer offsetEntries,
+            ByteBuffer timeEntries)
             throws IOException {
-        write(disk, files.offsetIndex(), file -> file.write(List.of(offsetEntries), 0));
+        write(disk, files.offsetIndex(), forced(file -> file.write(List.of(offsetEntries), 0)));
         if (downsampled) {
             // Make the new offset index durable first. Otherwise a crash could pair the old, denser offset index with a
             // downsampled time index that does not cover its entries.
             disk.syncDirectory(files.directory());
             downsampled = false;
         }
-        write(disk, files.timeIndex(), file -> file.write(List.of(timeEntries), 0));
+        write(disk, files.timeIndex(), forced(file -> file.write(List.of(timeEntries), 0)));
+        ByteBuffer checksum = checksum(disk, files, below, minLogBytes, offsetEntries, timeEntries);
+        Content content = file -> file.write(List.of(checksum), 0);
+        // A checksum that a power cut destroys counts as missing. That is worth an fsync only if there are aborted
+        // transactions, which would have to be compared with their markers.
+        write(disk, files.checksum(), transactions.isEmpty() ? content : forced(content));
+    }
+
+    private ByteBuffer checksum(
+            Disk disk,
+            SegmentFiles files,
+            long below,
+            int minLogBytes,
+            ByteBuffer offsetEntries,
+            ByteBuffer timeEntries)
+            throws IOException {
+        int transactionsCrc = transactions.crcBelow(below, TransactionIndex.Source.of(disk, files));
+        return IndexChecksum.of(below, minLogBytes, offsetEntries, timeEntries, transactionsCrc)
+                .toBytes();
     }
 
     private void saveTransactionsBelow(long offset, Disk disk, SegmentFiles files) throws IOException {
         if (transactionsSaved || !transactions.isEmpty()) {
             transactionsSaved = true;
-            var source = new TransactionIndex.Source(files.transactionIndex(), disk::open);
+            var source = TransactionIndex.Source.of(disk, files);
             var evict = new AtomicReference<Runnable>();
-            write(disk, source.path(), file -> evict.set(transactions.writeBelow(offset, source, file)));
+            write(disk, source.path(), forced(file -> evict.set(transactions.writeBelow(offset, source, file))));
             Objects.requireNonNull(evict.get()).run();
             disk.syncDirectory(files.directory());
         }
@@ -285,12 +420,18 @@ public final class SegmentIndexes {
         void writeTo(DiskFile file) throws IOException;
     }
 
+    private static Content forced(Content content) {
+        return file -> {
+            content.writeTo(file);
+            file.force();
+        };
+    }
+
     private static void write(Disk disk, Path path, Content content) throws IOException {
         Path temporary = Disk.temporary(path);
         disk.delete(temporary);
         try (DiskFile file = disk.create(temporary)) {
             content.writeTo(file);
-            file.force();
         }
         disk.rename(temporary, path);
     }

@@ -41,6 +41,7 @@ record SegmentSwap(Disk disk, SegmentFiles target) {
             disk.delete(old.offsetIndex());
             disk.delete(old.timeIndex());
             disk.delete(old.transactionIndex());
+            disk.delete(old.checksum());
             if (base != target.baseOffset()) {
                 disk.delete(old.log());
             }

@@ -1,6 +1,7 @@
 package io.raftlog.log;
 
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import java.io.Closeable;
 import java.io.IOException;
@@ -30,7 +31,11 @@ final class TransactionIndex {
     private static final short VERSION = 0;
 
     /** The index file, and how to open it. */
-    record Source(Path path, Opener opener) {}
+    record Source(Path path, Opener opener) {
+        static Source of(Disk disk, SegmentFiles files) {
+            return new Source(files.transactionIndex(), disk::open);
+        }
+    }
 
     interface Opener {
         DiskFile open(Path path) throws IOException;
@@ -107,6 +112,34 @@ final class TransactionIndex {
                 : new AbortedTransaction(producerId, firstOffset, lastOffset, bytes.getLong());
     }
 
+    private static ByteBuffer encode(AbortedTransaction entry, ByteBuffer target) {
+        return target.putShort(VERSION)
+                .putLong(entry.producerId())
+                .putLong(entry.firstOffset())
+                .putLong(entry.lastOffset())
+                .putLong(entry.lastStableOffset());
+    }
+
+    /**
+     * A CRC of the entries whose markers are below an offset. Full pages contribute their own CRCs, so they are not read, and
+     * damage to the file cannot enter the result. The index must have been read, or written up to that offset.
+     */
+    int crcBelow(long offset, Source source) throws IOException {
+        Pages pages = state.pages;
+        int full = pages.ceiling(offset);
+        var crc = new CRC32C();
+        ByteBuffer bytes = ByteBuffer.allocate(ENTRY_BYTES);
+        for (int i = 0; i < full; i++) {
+            crc.update(bytes.clear().putInt(pages.crcs[i]).flip());
+        }
+        try (Cursor rest = from(full == 0 ? 0 : pages.lastOffsets[full - 1] + 1, source)) {
+            for (var entry = rest.next(); entry != null && entry.lastOffset() < offset; entry = rest.next()) {
+                crc.update(encode(entry, bytes.clear()).flip());
+            }
+        }
+        return (int) crc.getValue();
+    }
+
     private static int crcOf(ByteBuffer page) {
         var crc = new CRC32C();
         crc.update(page.duplicate().clear());
@@ -133,11 +166,7 @@ final class TransactionIndex {
             page.clear();
             while (old.tail.nextBelow(offset)) {
                 AbortedTransaction entry = old.tail.transaction();
-                page.putShort(VERSION)
-                        .putLong(entry.producerId())
-                        .putLong(entry.firstOffset())
-                        .putLong(entry.lastOffset())
-                        .putLong(entry.lastStableOffset());
+                encode(entry, page);
                 if (!page.hasRemaining()) {
                     target.write(List.of(page.flip()), (long) pages.count() * PAGE_BYTES);
                     pages = pages.with(entry.lastOffset(), page.clear());

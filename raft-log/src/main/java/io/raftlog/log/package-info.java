@@ -7,11 +7,12 @@
  *    00000000000000000000.index       8 bytes an entry: last offset of a batch - base | position of its first byte
  *    00000000000000000000.timeindex   12 bytes an entry: largest timestamp so far | last offset of its batch - base
  *    00000000000000000000.txnindex    34 bytes an entry: an aborted transaction whose marker is here; absent if none
+ *    00000000000000000000.checksum    one CRC of these three indexes; they are rebuilt if it does not match
  *    00000000000000004711.log         the active segment, from offset 4711 on; its indexes are in memory
  *    first.segment                    base offset of the first segment, to detect the loss of that segment
  * </pre>
  *
- * Names, layout and the meaning of each index entry are Kafka's, so Kafka's dump tool reads and checks these files. A
+ * Except for the checksum, names, layout and the meaning of each index entry are Kafka's, so Kafka's dump tool reads and checks these files. A
  * segment's first batch has no entry in the offset index.
  *
  * <p>The marker of a transaction also says where the transaction began, see {@link

@@ -19,13 +19,12 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 import net.jqwik.api.Arbitrary;
-import net.jqwik.api.Assume;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** Tests that the log finds all its batches regardless of the content of its index files, which have no checksum. */
+/** Tests that the log finds all its batches regardless of the content of its index files. */
 class HostileIndexProperties {
     private static final Path DIRECTORY = Path.of("/partition");
     private static final LogSettings SETTINGS = new LogSettings(6_000, 150);
@@ -66,15 +65,10 @@ class HostileIndexProperties {
         Path damaged = indexes.get(random.nextInt(indexes.size()));
         byte[] written = FILES.getOrDefault(damaged, new byte[0]);
         byte[] garbled = damage.apply(written);
-        // Skip a time index that lost whole entries at its end, because the log cannot detect that damage.
-        Assume.that(!damaged.toString().endsWith(".timeindex")
-                || garbled.length >= written.length
-                || garbled.length % TIME_ENTRY_BYTES != 0);
-
         assertAllRecordsAreFound(diskWith(damaged, garbled), checkpointed);
     }
 
-    /** Uses index entries that are all slightly wrong but still ascending, so that parsing does not reject them. */
+    /** Uses index entries of 0.9.0 that are all slightly wrong but still ascending, so that parsing does not reject them. */
     @Example
     void slightlyWrongIndexEntriesHideNoBatch() throws IOException {
         for (Map.Entry<Path, byte[]> file : FILES.entrySet()) {
@@ -90,7 +84,9 @@ class HostileIndexProperties {
                         byte[] wrong = file.getValue().clone();
                         ByteBuffer.wrap(wrong)
                                 .putInt(entry + field, ByteBuffer.wrap(wrong).getInt(entry + field) + change);
-                        assertAllRecordsAreFound(diskWith(file.getKey(), wrong), true);
+                        SimulatedDisk disk = diskWith(file.getKey(), wrong);
+                        disk.delete(Path.of(name.replaceFirst("\\.\\w+$", ".checksum")));
+                        assertAllRecordsAreFound(disk, true);
                     }
                 }
             }

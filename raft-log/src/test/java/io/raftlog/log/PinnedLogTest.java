@@ -10,6 +10,7 @@ import io.raftlog.log.disk.CrashStates;
 import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -76,7 +77,7 @@ class PinnedLogTest {
     }
 
     @Test
-    void verifyFindsATimeIndexThatHasLostItsLastEntry() throws IOException {
+    void verifyFindsATimeIndexThatHadLostItsLastEntryBeforeItGotAChecksum() throws IOException {
         try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk)) {
             Batches.appendSingly(log, 8, 50);
             Batches.append(log, Batches.batch(log.endOffset(), 50, 9_000));
@@ -87,7 +88,14 @@ class PinnedLogTest {
         }
         Path index = Path.of(logFiles().get(3).toString().replace(".log", ".timeindex"));
         byte[] whole = disk.contentOf(index);
-        disk.place(index, Arrays.copyOf(whole, whole.length - TIME_ENTRY_BYTES));
+        byte[] shortened = Arrays.copyOf(whole, whole.length - TIME_ENTRY_BYTES);
+        disk.place(index, shortened);
+        var files = new SegmentFiles(
+                directory,
+                SegmentFiles.baseOfIndex(String.valueOf(index.getFileName())).orElseThrow());
+        ByteBuffer offsets = ByteBuffer.wrap(disk.contentOf(files.offsetIndex()));
+        IndexChecksum checksum = IndexChecksum.of(end, 0, offsets, ByteBuffer.wrap(shortened), 0);
+        disk.place(files.checksum(), Batches.bytesOf(checksum.toBytes()));
 
         assertThatThrownBy(() -> verify(bytes -> true)).hasMessageContaining("does not match the timestamps");
     }

@@ -2,13 +2,11 @@ package io.raftlog.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.KeyedLog.Entry;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.CrashStates;
-import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.record.Record;
 import io.raftlog.record.RecordBatch;
@@ -18,6 +16,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -72,27 +71,69 @@ class TransactionalLogProperties {
         scenario.assertMarkersHaveRecords();
     }
 
-    @Property(tries = 150)
-    void aDamagedIndexOfAbortedTransactionsIsRebuiltOrFoundByAScrub(@ForAll long seed) throws IOException {
-        Scenario scenario = new Scenario(new Random(seed));
-        while (scenario.log.abortedIn(0, scenario.lastStableOffset()).size() < 3) {
+    @Property(tries = 400)
+    void damageToAnyDerivedFilesChangesNeitherReadsNorCompaction(@ForAll long seed, @ForAll boolean cleanStop)
+            throws IOException {
+        Scenario scenario = new Scenario(new Random(seed), new LogSettings(3_000, 200));
+        Map<Path, byte[]> older = Map.of();
+        for (int step = 0; step < 100; step++) {
             scenario.step();
+            if (step == 50) {
+                scenario.checkpoint();
+                older = scenario.disk.files();
+            } else if (step == 70 && seed % 2 == 0) {
+                scenario.compact();
+            }
         }
         scenario.endAll();
-        long end = scenario.log.endOffset();
-        List<AbortedTransaction> aborted = scenario.log.abortedIn(0, end);
-        scenario.log.close();
-        Path damaged = scenario.damageIndex();
-        scenario.log = PartitionLog.open(DIRECTORY, SETTINGS, scenario.disk, new CheckpointedExtent(0, end));
-
-        if (scenario.log.abortedIn(0, end).equals(aborted)) {
-            scenario.crash(end);
-            scenario.check();
-        } else {
-            assertThatThrownBy(scenario::scrub)
-                    .isInstanceOf(CorruptLogException.class)
-                    .hasMessageContaining(damaged.toString());
+        long end = scenario.checkpoint();
+        long largestTimestamp = scenario.log.largestTimestamp();
+        if (cleanStop) {
+            scenario.log.close();
         }
+        scenario.disk.crash(scenario.random);
+
+        for (int files = scenario.random.nextInt(1, 6); files > 0; files--) {
+            scenario.damageDerivedFile(older);
+        }
+        scenario.crash(end);
+
+        assertThat(scenario.log.largestTimestamp()).isEqualTo(largestTimestamp);
+        scenario.check();
+        scenario.compactAll();
+        scenario.check();
+    }
+
+    @Property(tries = 200)
+    void compactionRemovesNothingBecauseOfAWrongIndex(@ForAll long seed) throws IOException {
+        Random random = new Random(seed);
+        Scenario scenario = new Scenario(random);
+        for (int step = 0; step < 60; step++) {
+            scenario.step();
+        }
+        // Some transactions stay open, so that their markers lie beyond the compacted range.
+        scenario.compactAll();
+        scenario.misindexes = true;
+        for (int step = 0; step < 12; step++) {
+            long producer = random.nextInt(4);
+            if (random.nextInt(3) == 0) {
+                scenario.end(producer, random.nextBoolean());
+            } else {
+                scenario.append(producer);
+            }
+        }
+        scenario.log.roll();
+        scenario.endAll();
+
+        try {
+            scenario.compact();
+        } catch (CorruptLogException e) {
+            assertThat(scenario.misindexed).isTrue();
+            assertThat(e.file().toString()).endsWith(".txnindex");
+        }
+
+        scenario.rebuildIndexes();
+        scenario.check();
     }
 
     @Property(tries = 3)
@@ -133,6 +174,11 @@ class TransactionalLogProperties {
         private PartitionLog log;
         private long nowMs = 1_000;
         private boolean compacted;
+
+        /** Whether markers may get a wrong entry in the transaction index. */
+        private boolean misindexes;
+
+        private boolean misindexed;
 
         /** The committed records, in offset order. */
         private final List<Entry> committed = new ArrayList<>();
@@ -193,7 +239,15 @@ class TransactionalLogProperties {
                     new TransactionMarker(commits, first, open.isEmpty() ? at + 1 : lastStableOffset());
             ByteBuffer bytes = marker.toBatch(producer, (short) 0, nowMs);
             bytes.put(0, RecordBatch.of(bytes).stampedPrefix(at, 1), 0, RecordBatch.PREFIX_BYTES);
-            write(bytes, commits ? null : new AbortedTransaction(producer, first, at, marker.lastStableOffset()));
+            AbortedTransaction entry =
+                    commits ? null : new AbortedTransaction(producer, first, at, marker.lastStableOffset());
+            if (misindexes && random.nextInt(4) == 0) {
+                misindexed = true;
+                entry = random.nextBoolean()
+                        ? null
+                        : new AbortedTransaction(random.nextInt(4), random.nextLong(at + 1), at, at + 1);
+            }
+            write(bytes, entry);
             if (commits && written != null) {
                 written.forEach(batch -> committed.addAll(batch.records()));
                 committed.sort((one, other) -> Long.compare(one.offset(), other.offset()));
@@ -253,24 +307,42 @@ class TransactionalLogProperties {
             log = PartitionLog.open(DIRECTORY, settings, disk, new CheckpointedExtent(0, checkpointed));
         }
 
-        /** Damages a transaction index file by deleting it, truncating it or flipping a bit. */
-        Path damageIndex() throws IOException {
-            List<Map.Entry<Path, byte[]>> indexes = disk.files().entrySet().stream()
-                    .filter(file -> file.getKey().toString().endsWith(".txnindex") && file.getValue().length > 0)
+        long checkpoint() throws IOException {
+            log.flush();
+            log.saveIndexesBelow(log.endOffset());
+            disk.syncDirectory(DIRECTORY);
+            return log.endOffset();
+        }
+
+        /** Deletes or truncates a file other than a log file, flips a bit of it, or replaces it by an older version. */
+        void damageDerivedFile(Map<Path, byte[]> older) throws IOException {
+            List<Path> files = disk.files().keySet().stream()
+                    .filter(file -> !file.toString().endsWith(".log"))
                     .toList();
-            Map.Entry<Path, byte[]> index = indexes.get(random.nextInt(indexes.size()));
-            byte[] bytes = index.getValue().clone();
-            int at = random.nextInt(bytes.length);
-            bytes[at] ^= 1;
-            disk.delete(index.getKey());
-            if (random.nextInt(4) > 0) {
-                try (DiskFile file = disk.create(index.getKey())) {
-                    file.write(List.of(ByteBuffer.wrap(bytes, 0, random.nextBoolean() ? at : bytes.length)), 0);
-                    file.force();
+            Path file = files.get(random.nextInt(files.size()));
+            byte[] bytes = disk.contentOf(file);
+            int entryBytes = file.toString().endsWith(".txnindex") ? TransactionIndex.ENTRY_BYTES : 24;
+            int at = random.nextInt(Math.max(1, bytes.length));
+            switch (bytes.length == 0 ? 0 : random.nextInt(4)) {
+                case 0 -> disk.delete(file);
+                case 1 -> disk.place(file, Arrays.copyOf(bytes, at - at % entryBytes));
+                case 2 -> disk.place(file, older.getOrDefault(file, new byte[0]));
+                default -> {
+                    bytes[at] ^= (byte) (1 << random.nextInt(8));
+                    disk.place(file, bytes);
                 }
             }
             disk.syncDirectory(DIRECTORY);
-            return index.getKey();
+        }
+
+        void rebuildIndexes() throws IOException {
+            log.close();
+            for (Path file : disk.files().keySet()) {
+                if (file.toString().endsWith(".index")) {
+                    disk.delete(file);
+                }
+            }
+            log = PartitionLog.open(DIRECTORY, settings, disk);
         }
 
         void scrub() throws IOException {

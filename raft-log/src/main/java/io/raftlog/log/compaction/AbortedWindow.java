@@ -1,5 +1,6 @@
 package io.raftlog.log.compaction;
 
+import io.raftlog.log.MarkerCheck;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
@@ -7,12 +8,14 @@ import java.util.List;
 
 /**
  * A sliding window of {@link AbortedRecords} over a limited number of transactions. Loading all aborted transactions of
- * a log could exhaust the heap.
+ * a log could exhaust the heap. Each answer is compared with the markers before compaction removes anything.
  *
  * <p>Used by one thread at a time.
  */
 final class AbortedWindow {
     private final PartitionLog log;
+    private final MarkerCheck check;
+    private final long firstDirtyOffset;
     private final long endOffset;
     private final int markers;
     private AbortedRecords records = new AbortedRecords(List.of());
@@ -20,17 +23,43 @@ final class AbortedWindow {
     private long to;
 
     /**
+     * @param firstDirtyOffset the offset at which the first pass begins
      * @param endOffset the offset below which batches are looked up; at most the last stable offset
      * @param markers the number of abort markers in a window. Loading a window may scan the whole index, so windows are
      *     sized by markers and not by offsets
      */
-    AbortedWindow(PartitionLog log, long endOffset, int markers) {
+    AbortedWindow(PartitionLog log, long firstDirtyOffset, long endOffset, int markers) {
         this.markers = markers;
         this.log = log;
+        this.check = new MarkerCheck(log);
+        this.firstDirtyOffset = firstDirtyOffset;
         this.endOffset = endOffset;
     }
 
+    /** For the first pass, which must pass every batch in order. The answer is provisional until {@link #confirm} returns. */
+    boolean seemsToContain(RecordBatch batch) throws IOException {
+        boolean aborted = !batch.isControl() && isIndexed(batch);
+        check.add(batch, aborted);
+        return aborted;
+    }
+
+    /** Ends the first pass; see {@link MarkerCheck#finish}. */
+    void confirm() throws IOException {
+        check.finish();
+    }
+
+    /** For the second pass. */
     boolean contains(RecordBatch batch) throws IOException {
+        boolean aborted = isIndexed(batch);
+        if (aborted && batch.nextOffset() <= firstDirtyOffset) {
+            // The first pass has not seen this batch.
+            check.add(batch, true);
+            check.finish();
+        }
+        return aborted;
+    }
+
+    private boolean isIndexed(RecordBatch batch) throws IOException {
         if (batch.isTransactional() && (batch.baseOffset() < from || batch.baseOffset() >= to)) {
             from = batch.baseOffset();
             to = Math.min(endOffset, log.abortMarkerFrom(from, markers).orElse(endOffset));

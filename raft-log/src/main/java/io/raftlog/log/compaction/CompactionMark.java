@@ -27,7 +27,7 @@ record CompactionMark(PartitionLog log) {
     private static final short VERSION = 1;
     private static final int BYTES = 4 + 2 + 8 + 8 + 4;
 
-    /** The stored progress; {@link CompactionProgress#NONE} if the file is missing or damaged. */
+    /** The stored progress; {@link CompactionProgress#NONE} if the file is missing, damaged or of another version. */
     CompactionProgress read() throws IOException {
         if (!log.disk().list(log.directory()).contains(NAME)) {
             return CompactionProgress.NONE;
@@ -35,14 +35,15 @@ record CompactionMark(PartitionLog log) {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES);
         try (DiskFile file = log.disk().open(path())) {
             file.read(bytes, 0);
+        } catch (CorruptLogException unreadable) {
+            bytes.clear();
         }
         bytes.flip();
-        if (bytes.remaining() >= 6 && bytes.getInt(0) == MAGIC && bytes.getShort(4) > VERSION) {
-            throw new CorruptLogException(
-                    path(), 4, "version " + bytes.getShort(4) + ", but only " + VERSION + " is understood");
-        }
-        if (bytes.remaining() < BYTES || bytes.getInt(0) != MAGIC || bytes.getInt(BYTES - 4) != crcOf(bytes)) {
-            LOG.warn("{} is damaged; the log is compacted from its start again", path());
+        if (bytes.remaining() < BYTES
+                || bytes.getInt(0) != MAGIC
+                || bytes.getShort(4) != VERSION
+                || bytes.getInt(BYTES - 4) != crcOf(bytes)) {
+            LOG.warn("{} is damaged or has another format; the log is compacted from its start again", path());
             return CompactionProgress.NONE;
         }
         return new CompactionProgress(bytes.getLong(6), bytes.getLong(14));

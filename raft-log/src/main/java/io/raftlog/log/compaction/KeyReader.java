@@ -49,7 +49,7 @@ record KeyReader(KeyOffsets keys, AbortedWindow aborted, BatchReader batches) {
     }
 
     private long read(RecordBatch batch, long fromOffset) throws IOException {
-        if (batch.isControl() || aborted.contains(batch)) {
+        if (aborted.seemsToContain(batch) || batch.isControl()) {
             return ALL;
         }
         try (RecordScanner record = RecordScanner.withKeys(batch)) {

@@ -78,7 +78,8 @@ public final class LogCleaner {
      * @param nowMs the current time: tombstones whose delete horizon has passed are dropped, and the retention of newly
      *     found tombstones starts now
      * @throws CleaningStoppedException if the run ended early; completed segment replacements are not rolled back
-     * @throws CorruptLogException if a batch does not match its CRC: damaged batches are never rewritten
+     * @throws CorruptLogException if a batch does not match its CRC, or a transaction index does not match the markers.
+     *     Nothing is rewritten or removed on such evidence
      */
     public CleaningResult clean(PartitionLog log, long endOffset, long deleteRetentionMs, long nowMs)
             throws IOException {
@@ -86,9 +87,10 @@ public final class LogCleaner {
         List<SealedSegment> segments = SealedSegment.upTo(endOffset, log.view());
         keys.clear();
         BatchReader batches = new Reader(log);
-        AbortedWindow aborted = new AbortedWindow(log, endOffset, windowMarkers);
-        long keysEnd = new KeyReader(keys, aborted, batches)
-                .read(segments, Math.max(before.firstDirtyOffset(), log.startOffset()));
+        long firstDirtyOffset = Math.max(before.firstDirtyOffset(), log.startOffset());
+        AbortedWindow aborted = new AbortedWindow(log, firstDirtyOffset, endOffset, windowMarkers);
+        long keysEnd = new KeyReader(keys, aborted, batches).read(segments, firstDirtyOffset);
+        aborted.confirm();
         SegmentCleaning cleaning = new SegmentCleaning(
                 log,
                 new CompactionRule(keys, aborted, keysEnd, nowMs, saturatedSum(nowMs, deleteRetentionMs)),
