@@ -274,7 +274,7 @@ public final class PartitionLog implements Closeable {
             }
             // Record the new first segment before deleting any: otherwise recovery after a crash would report the
             // deleted segments as lost.
-            new FirstSegment(disk, directory).write(newFirst);
+            new FirstSegment(disk, directory).advanceTo(newFirst);
             while (view.segments().size() > 1 && view.segments().get(1).baseOffset() <= newFirst) {
                 Segment first = view.segments().get(0);
                 publish(current -> current.without(first));

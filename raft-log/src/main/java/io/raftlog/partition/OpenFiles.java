@@ -42,7 +42,7 @@ record OpenFiles(
         var checkpointFile = new CheckpointFile(disk, directory);
         Optional<PartitionCheckpoint> checkpoint = checkpointFile.read();
         boolean seeded = checkpoint.isPresent()
-                && SeedMarker.read(disk, directory).equals(checkpoint.map(PartitionCheckpoint::applied));
+                && SeedMarker.marks(disk, directory, checkpoint.get().applied());
         var log = PartitionLog.open(
                 directory,
                 settings,

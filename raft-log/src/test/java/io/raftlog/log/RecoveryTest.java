@@ -159,6 +159,21 @@ class RecoveryTest {
         assertThatThrownBy(() -> PartitionLog.open(directory, SETTINGS, disk)).isInstanceOf(CorruptLogException.class);
     }
 
+    @Test
+    void aDamagedOrOlderFirstSegmentFileDoesNotMakeADeletionLookLikeALoss() throws IOException {
+        Path file = directory.resolve(FirstSegment.NAME);
+        byte[] older = disk.contentOf(file);
+        long second = baseOf(logFiles().get(1));
+        PartitionLog.open(directory, SETTINGS, disk).deleteBefore(second);
+
+        for (byte[] content : List.of(older, new byte[older.length])) {
+            disk.place(file, content);
+            try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk, new CheckpointedExtent(0, 32))) {
+                assertThat(log.startOffset()).isEqualTo(second);
+            }
+        }
+    }
+
     private void loseFirstFile() throws IOException {
         disk.delete(logFiles().get(0));
     }

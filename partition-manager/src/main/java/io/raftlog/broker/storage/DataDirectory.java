@@ -91,6 +91,7 @@ public final class DataDirectory implements AutoCloseable {
             NodeIdentity identity = NodeIdentity.readOrWrite(root, config);
             DataDirectory directory = new DataDirectory(disk, root, lock, identity);
             OwnerOnly.createDirectory(directory.raft());
+            NodeIdentity.writeCopy(root);
             OwnerOnly.createDirectory(directory.metadata());
             OwnerOnly.createDirectory(directory.partitions());
             OwnerOnly.createDirectory(directory.trash());

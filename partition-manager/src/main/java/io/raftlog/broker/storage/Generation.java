@@ -40,7 +40,7 @@ public final class Generation {
     private static final int VERSION = 1;
 
     private final int nodeId;
-    private final ChecksummedFile file;
+    private final MirroredFile file;
     private final ChecksummedFile fence;
     private final BooleanSupplier hasData;
     private final CompletableFuture<Void> fenced = new CompletableFuture<>();
@@ -55,7 +55,7 @@ public final class Generation {
 
     private Generation(int nodeId, Disk disk, Path directory, BooleanSupplier hasData) throws IOException {
         this.nodeId = nodeId;
-        this.file = new ChecksummedFile(disk, directory.resolve("generation"), MAGIC, VERSION);
+        this.file = new MirroredFile(disk, directory.resolve("generation"), MAGIC, VERSION);
         this.fence = new ChecksummedFile(disk, directory.resolve("fenced"), MAGIC, VERSION);
         this.hasData = hasData;
         this.state = GenerationFile.parseFrom(file.read().orElse(ByteBuffer.allocate(0)));

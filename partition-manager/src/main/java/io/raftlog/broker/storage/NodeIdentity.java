@@ -1,24 +1,28 @@
 package io.raftlog.broker.storage;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.raftlog.broker.config.FoundingNodes;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.config.TextFile;
+import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.RaftMember;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Which node a data directory belongs to.
@@ -38,11 +42,26 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
     static final String FILE = "node.identity";
 
     /**
+     * The text of {@link #FILE} with a checksum. It lies among the Raft logs, because no version gives a directory a new identity
+     * while those exist. So the copy is never outdated.
+     */
+    static final String COPY = "raft/node.identity.copy";
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeIdentity.class);
+
+    /** {@code RLNI}: raftlog node identity. */
+    private static final int COPY_MAGIC = 0x524C4E49;
+
+    /**
      * Checks the directory's identity against the configuration. Writes a new identity if the directory holds no data
-     * yet.
+     * yet, and restores a damaged one from its copy.
      */
     static NodeIdentity readOrWrite(Path directory, NodeConfig config) throws IOException, NodeStartException {
         Path file = directory.resolve(FILE);
+        Optional<NodeIdentity> copied = readCopy(directory, config);
+        if (copied.isPresent()) {
+            return copied.get();
+        }
         if (Files.exists(file)) {
             NodeIdentity identity = read(file, load(file));
             identity.requireMatches(config, directory);
@@ -55,20 +74,67 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
         }
         NodeIdentity identity =
                 new NodeIdentity(config.clusterId(), config.nodeId(), UUID.randomUUID(), config.foundingNodes());
-        identity.write(directory, file);
+        identity.write(file);
         return identity;
     }
 
-    private static Properties load(Path file) throws IOException, NodeStartException {
-        Properties properties = new Properties();
+    /** Returns the identity in the copy if that is intact and matches the configuration. Restores the original if it differs. */
+    private static Optional<NodeIdentity> readCopy(Path directory, NodeConfig config) throws IOException {
+        ChecksummedFile copy = copyIn(directory);
+        Optional<ByteBuffer> content = Files.exists(copy.path()) ? MirroredFile.intactContent(copy) : Optional.empty();
+        if (content.isEmpty()) {
+            return Optional.empty();
+        }
+        NodeIdentity identity;
         try {
-            properties.load(new StringReader(TextFile.read(file)));
+            identity = read(
+                    copy.path(), parse(UTF_8.decode(content.get().duplicate()).toString()));
+            identity.requireMatches(config, directory);
+        } catch (NodeStartException foreign) {
+            return Optional.empty();
+        }
+        Path file = directory.resolve(FILE);
+        if (!content.equals(textOf(file))) {
+            LOG.warn("{} is missing or damaged, and is restored from {}", file, copy.path());
+            new LocalDisk().replace(file, content.get());
+        }
+        return Optional.of(identity);
+    }
+
+    /** Copies the identity that {@link #readOrWrite} has accepted. The directory of the Raft logs must exist. */
+    static void writeCopy(Path directory) throws IOException {
+        Optional<ByteBuffer> text = textOf(directory.resolve(FILE));
+        if (text.isPresent() && !text.equals(MirroredFile.intactContent(copyIn(directory)))) {
+            MirroredFile.repair(copyIn(directory), text.get());
+        }
+    }
+
+    private static ChecksummedFile copyIn(Path directory) {
+        return new ChecksummedFile(new LocalDisk(), directory.resolve(COPY), COPY_MAGIC, 1);
+    }
+
+    private static Optional<ByteBuffer> textOf(Path file) {
+        try {
+            return Optional.of(UTF_8.encode(TextFile.read(file)));
+        } catch (IOException unreadable) {
+            return Optional.empty();
+        }
+    }
+
+    private static Properties parse(String text) throws IOException {
+        Properties properties = new Properties();
+        properties.load(new StringReader(text));
+        return properties;
+    }
+
+    private static Properties load(Path file) throws IOException, NodeStartException {
+        try {
+            return parse(TextFile.read(file));
         } catch (CorruptLogException e) {
             throw wrongDirectory("damaged: " + e.getMessage(), "restore it from a copy");
         } catch (IllegalArgumentException e) {
             throw wrongDirectory(file + " is damaged: " + e.getMessage(), "restore it from a copy");
         }
-        return properties;
     }
 
     private static NodeIdentity read(Path file, Properties properties) throws NodeStartException {
@@ -125,7 +191,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
     }
 
     /** Writes the file atomically and durably, because the node could not start with a torn identity file. */
-    private void write(Path directory, Path file) throws IOException {
+    private void write(Path file) throws IOException {
         Properties properties = new Properties();
         properties.setProperty("version", String.valueOf(FORMAT));
         properties.setProperty("cluster.id", clusterId);
@@ -134,17 +200,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
         properties.setProperty("cluster.nodes", FoundingNodes.format(foundingNodes));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         properties.store(bytes, "Whose data this directory holds. Written once; do not edit.");
-        Path temporary = file.resolveSibling(FILE + ".new");
-        try (FileChannel channel = FileChannel.open(
-                temporary, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
-            ByteBuffer content = ByteBuffer.wrap(bytes.toByteArray());
-            while (content.hasRemaining()) {
-                channel.write(content);
-            }
-            channel.force(true);
-        }
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-        DataDirectory.sync(directory);
+        new LocalDisk().replace(file, ByteBuffer.wrap(bytes.toByteArray()));
     }
 
     private static NodeStartException wrongDirectory(String message, String hint) {

@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -71,6 +72,7 @@ class DataDirectoryTest {
     void aDirectoryOfANewerFormatIsRefused() throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
+        Files.delete(folder.resolve("data").resolve(NodeIdentity.COPY));
         Files.writeString(identity, Files.readString(identity).replace("version=1", "version=2"));
 
         assertThat(refusal(Map.of()).message())
@@ -84,6 +86,7 @@ class DataDirectoryTest {
     void aDirectoryOfAnEarlierFormatIsRefusedAndLeftUnchanged(String format) throws Exception {
         DataDirectory.open(config(Map.of())).close();
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
+        Files.delete(folder.resolve("data").resolve(NodeIdentity.COPY));
         Files.writeString(identity, Files.readString(identity).replace("version=" + NodeIdentity.FORMAT, format));
 
         assertThat(refusal(Map.of()).toString()).contains("development build", "raftlog backup", "raftlog restore");
@@ -91,8 +94,35 @@ class DataDirectoryTest {
     }
 
     @Test
-    void aDamagedOrMissingIdentityIsRefused() throws Exception {
+    void theIdentityAndItsCopyAreRestoredFromEachOther() throws Exception {
+        DataDirectory first = DataDirectory.open(config(Map.of()));
+        first.close();
+
+        for (String name : List.of(NodeIdentity.FILE, NodeIdentity.COPY)) {
+            Path file = first.root().resolve(name);
+            byte[] intact = Files.readAllBytes(file);
+            int inId =
+                    new String(intact, ISO_8859_1).indexOf(first.directoryId().toString());
+            for (int at : new int[] {-1, 0, inId, inId + 14, intact.length - 2}) {
+                Files.delete(file);
+                if (at >= 0) {
+                    byte[] flipped = intact.clone();
+                    flipped[at] ^= 1;
+                    Files.write(file, flipped);
+                }
+
+                try (DataDirectory again = DataDirectory.open(config(Map.of()))) {
+                    assertThat(again.directoryId()).isEqualTo(first.directoryId());
+                }
+                assertThat(file).hasBinaryContent(intact);
+            }
+        }
+    }
+
+    @Test
+    void aDamagedOrMissingIdentityWithoutACopyIsRefused() throws Exception {
         DataDirectory.open(config(Map.of())).close();
+        Files.delete(folder.resolve("data").resolve(NodeIdentity.COPY));
         Path identity = folder.resolve("data").resolve(NodeIdentity.FILE);
 
         Files.writeString(identity, "version=1\n");

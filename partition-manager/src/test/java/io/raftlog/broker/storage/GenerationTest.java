@@ -10,6 +10,7 @@ import io.raftlog.metadata.v1.RecoveryOrder;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.RaftMember;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -44,6 +45,18 @@ class GenerationTest {
         assertThatExceptionOfType(NodeStartException.class)
                 .isThrownBy(() -> open(true))
                 .matches(refused -> refused.refusal().code() == ErrorCode.NODE_FENCED);
+    }
+
+    @Test
+    void theGenerationSurvivesDamageToEitherOfItsFiles() throws Exception {
+        open(false).reached(2, 7);
+
+        for (String name : List.of("generation", "generation.copy", "generation")) {
+            Files.writeString(folder.resolve(name), "damaged");
+            assertThat(open(true).current()).isEqualTo(7);
+            Files.delete(folder.resolve(name));
+            assertThat(open(true).current()).isEqualTo(7);
+        }
     }
 
     @Test

@@ -44,6 +44,18 @@ public final class SeedMarker {
         disk.syncDirectory(directory);
     }
 
+    /**
+     * Whether an installed seed ends with this entry. False if the marker is damaged, which only makes the start gate
+     * stricter.
+     */
+    public static boolean marks(Disk disk, Path directory, EntryPosition entry) throws IOException {
+        try {
+            return read(disk, directory).equals(Optional.of(entry));
+        } catch (CorruptLogException damaged) {
+            return false;
+        }
+    }
+
     /** The last Raft entry that the seed includes; empty if the directory has no marker. */
     public static Optional<EntryPosition> read(Disk disk, Path directory) throws IOException {
         Optional<ByteBuffer> content = in(disk, directory).read();

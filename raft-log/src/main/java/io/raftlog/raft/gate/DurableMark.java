@@ -87,7 +87,8 @@ public final class DurableMark implements AutoCloseable {
 
     /**
      * Opens the mark in an existing directory. If the mark is missing or unreadable, creates a new mark at
-     * {@link EntryPosition#NONE}.
+     * {@link EntryPosition#NONE}. An existing mark is written again, because after a failed writeback it is in the page cache
+     * only, and counts as clean there. It is durable after the next {@link #force}.
      */
     static DurableMark open(Disk disk, Path directory) throws IOException {
         Path path = directory.resolve(FILE);
@@ -96,8 +97,8 @@ public final class DurableMark implements AutoCloseable {
             disk.delete(path);
         }
         var mark = new DurableMark(disk, path, newest.sequence() < 0 ? disk.create(path) : disk.open(path), newest);
+        mark.writeSlot(newest.content());
         if (newest.sequence() < 0) {
-            mark.writeSlot(NO_SLOT.content());
             mark.force();
             disk.syncDirectory(directory);
         }

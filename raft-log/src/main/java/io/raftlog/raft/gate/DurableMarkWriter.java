@@ -58,9 +58,10 @@ final class DurableMarkWriter implements AutoCloseable {
         }
     }
 
-    /** Registers a mark to be written whenever it has advanced, until it is closed. */
+    /** Registers a mark to be forced, and to be written whenever it has advanced, until it is closed. */
     void register(DurableMark mark) {
         mark.onAdvance(unwritten::add);
+        unforced.add(mark);
     }
 
     /** Stops the background threads. The marks are closed by their groups. */

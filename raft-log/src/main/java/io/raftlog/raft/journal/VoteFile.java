@@ -10,6 +10,7 @@ import io.raftlog.log.disk.SmallFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -71,7 +72,11 @@ public final class VoteFile {
 
     private static Optional<Vote> readCopy(DiskFile file, Path path, int copy) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(COPY_BYTES);
-        file.read(bytes, (long) copy * COPY_BYTES);
+        try {
+            file.read(bytes, (long) copy * COPY_BYTES);
+        } catch (CorruptLogException unreadable) {
+            return Optional.empty();
+        }
         if (bytes.rewind().getInt() != MAGIC || bytes.getInt(CRC_AT) != SmallFile.crcOf(bytes, CRC_AT)) {
             return Optional.empty();
         }
@@ -106,12 +111,20 @@ public final class VoteFile {
             disk.syncDirectory(directory);
         }
         try (DiskFile file = disk.open(path)) {
-            // A killed process may have left the good copy in the page cache only.
-            file.force();
+            // A good copy may be in the page cache only. After a failed writeback its page even counts as clean, so a
+            // force alone would not write it. Tearing this write does no harm, because it changes no byte of an intact
+            // copy.
+            List<Integer> others = new ArrayList<>();
             for (int copy = 0; copy < 2; copy++) {
-                if (!readCopy(file, path, copy).equals(found)) {
-                    writeCopy(file, copy, vote);
+                if (readCopy(file, path, copy).equals(found)) {
+                    file.write(List.of(encode(vote)), (long) copy * COPY_BYTES);
+                } else {
+                    others.add(copy);
                 }
+            }
+            file.force();
+            for (int copy : others) {
+                writeCopy(file, copy, vote);
             }
         }
         return new VoteFile(disk, path, vote);

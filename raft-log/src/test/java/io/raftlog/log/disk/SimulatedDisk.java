@@ -31,6 +31,9 @@ public final class SimulatedDisk implements Disk {
         byte[] durable;
         byte[] current;
 
+        /** Whether a failed force has dropped writes, which {@link #current} still has. */
+        boolean lostWrites;
+
         Content(byte[] bytes) {
             durable = bytes;
             current = bytes;
@@ -335,11 +338,29 @@ public final class SimulatedDisk implements Disk {
         @Override
         public void force() throws IOException {
             beforeChange("force " + name);
+            boolean fails = fails();
+            if (!fails) {
+                content.durable = content.lostWrites ? writtenBack() : content.current;
+            }
             pending.removeIf(change -> isOf(content, change));
-            if (fails()) {
+            if (fails) {
+                content.lostWrites = true;
                 throw new IOException("force of " + name + " failed");
             }
-            content.durable = content.current;
+        }
+
+        /** The durable content with only the changes since the last force. */
+        private byte[] writtenBack() {
+            byte[] bytes = content.durable;
+            for (Change change : pending) {
+                if (isOf(content, change) && change instanceof Write write) {
+                    int length = write.bytes().length;
+                    bytes = written(bytes, write.position(), write.bytes(), 0, length, length);
+                } else if (isOf(content, change) && change instanceof Resize resize) {
+                    bytes = Arrays.copyOf(bytes, resize.size());
+                }
+            }
+            return Arrays.copyOf(bytes, content.current.length);
         }
 
         @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.NewerFormatException;
+import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.log.disk.SmallFile;
 import io.raftlog.raft.EntryPosition;
 import java.io.IOException;
@@ -84,6 +85,22 @@ class DurableMarkTest {
         bytes[512 + 30] ^= 1;
         Files.write(file, bytes);
         assertThat(DurableMark.read(new LocalDisk(), directory)).isInstanceOf(DurableMarkContent.Unreadable.class);
+    }
+
+    @Test
+    void aMarkWhoseForceHasFailedIsWrittenAgainByTheNextProcess() throws IOException {
+        var disk = new SimulatedDisk();
+        disk.createDirectories(directory);
+        DurableMark halted = DurableMark.open(disk, directory);
+        halted.advance(new EntryPosition(1, 7));
+        halted.write();
+        disk.failNextForce();
+        assertThatThrownBy(halted::force).isInstanceOf(IOException.class);
+
+        DurableMark.open(disk, directory).force();
+        disk.crash();
+
+        assertThat(DurableMark.read(disk, directory)).isEqualTo(new DurableMarkContent.At(new EntryPosition(1, 7)));
     }
 
     @Test

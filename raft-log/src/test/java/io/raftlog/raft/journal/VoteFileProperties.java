@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -52,6 +53,28 @@ class VoteFileProperties {
             } catch (SimulatedDisk.CrashedException e) {
                 disk.crashOrKill(random);
             }
+        }
+    }
+
+    @Example
+    void aVoteWhoseForceHasFailedIsDurableBeforeTheNextProcessSendsIt() throws IOException {
+        for (int failing = 1; failing <= 2; failing++) {
+            var disk = new SimulatedDisk();
+            disk.createDirectories(DIRECTORY);
+            VoteFile halted = VoteFile.open(disk, DIRECTORY);
+            var forcesLeft = new AtomicInteger(failing);
+            disk.beforeEachStep(step -> {
+                if (step.startsWith("force") && forcesLeft.decrementAndGet() == 0) {
+                    disk.failNextForce();
+                }
+            });
+            assertThatThrownBy(() -> halted.save(new Vote(3, "n1"))).isInstanceOf(IOException.class);
+
+            Vote sent = VoteFile.open(disk, DIRECTORY).vote();
+            disk.crash();
+            damage(disk, failing == 1 ? VoteFile.COPY_BYTES : 0);
+
+            assertThat(VoteFile.read(disk, DIRECTORY)).contains(sent);
         }
     }
 
