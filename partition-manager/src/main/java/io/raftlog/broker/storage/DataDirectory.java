@@ -88,10 +88,10 @@ public final class DataDirectory implements AutoCloseable {
         try {
             OwnerOnly.createDirectory(root);
             lock = lock(root);
-            NodeIdentity identity = NodeIdentity.readOrWrite(root, config);
+            NodeIdentity identity = NodeIdentity.readOrWrite(disk, root, config);
             DataDirectory directory = new DataDirectory(disk, root, lock, identity);
             OwnerOnly.createDirectory(directory.raft());
-            NodeIdentity.writeCopy(root);
+            NodeIdentity.writeCopy(disk, root);
             OwnerOnly.createDirectory(directory.metadata());
             OwnerOnly.createDirectory(directory.partitions());
             OwnerOnly.createDirectory(directory.trash());

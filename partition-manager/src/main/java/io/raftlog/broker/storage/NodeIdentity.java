@@ -8,7 +8,7 @@ import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.config.TextFile;
 import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.CorruptLogException;
-import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.RaftMember;
 import java.io.ByteArrayOutputStream;
@@ -56,9 +56,9 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
      * Checks the directory's identity against the configuration. Writes a new identity if the directory holds no data
      * yet, and restores a damaged one from its copy.
      */
-    static NodeIdentity readOrWrite(Path directory, NodeConfig config) throws IOException, NodeStartException {
+    static NodeIdentity readOrWrite(Disk disk, Path directory, NodeConfig config) throws IOException, NodeStartException {
         Path file = directory.resolve(FILE);
-        Optional<NodeIdentity> copied = readCopy(directory, config);
+        Optional<NodeIdentity> copied = readCopy(disk, directory, config);
         if (copied.isPresent()) {
             return copied.get();
         }
@@ -74,13 +74,13 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
         }
         NodeIdentity identity =
                 new NodeIdentity(config.clusterId(), config.nodeId(), UUID.randomUUID(), config.foundingNodes());
-        identity.write(file);
+        identity.write(disk, file);
         return identity;
     }
 
     /** Returns the identity in the copy if that is intact and matches the configuration. Restores the original if it differs. */
-    private static Optional<NodeIdentity> readCopy(Path directory, NodeConfig config) throws IOException {
-        ChecksummedFile copy = copyIn(directory);
+    private static Optional<NodeIdentity> readCopy(Disk disk, Path directory, NodeConfig config) throws IOException {
+        ChecksummedFile copy = copyIn(disk, directory);
         Optional<ByteBuffer> content = Files.exists(copy.path()) ? MirroredFile.intactContent(copy) : Optional.empty();
         if (content.isEmpty()) {
             return Optional.empty();
@@ -96,21 +96,21 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
         Path file = directory.resolve(FILE);
         if (!content.equals(textOf(file))) {
             LOG.warn("{} is missing or damaged, and is restored from {}", file, copy.path());
-            new LocalDisk().replace(file, content.get());
+            disk.replace(file, content.get());
         }
         return Optional.of(identity);
     }
 
     /** Copies the identity that {@link #readOrWrite} has accepted. The directory of the Raft logs must exist. */
-    static void writeCopy(Path directory) throws IOException {
+    static void writeCopy(Disk disk, Path directory) throws IOException {
         Optional<ByteBuffer> text = textOf(directory.resolve(FILE));
-        if (text.isPresent() && !text.equals(MirroredFile.intactContent(copyIn(directory)))) {
-            MirroredFile.repair(copyIn(directory), text.get());
+        if (text.isPresent() && !text.equals(MirroredFile.intactContent(copyIn(disk, directory)))) {
+            MirroredFile.repair(copyIn(disk, directory), text.get());
         }
     }
 
-    private static ChecksummedFile copyIn(Path directory) {
-        return new ChecksummedFile(new LocalDisk(), directory.resolve(COPY), COPY_MAGIC, 1);
+    private static ChecksummedFile copyIn(Disk disk, Path directory) {
+        return new ChecksummedFile(disk, directory.resolve(COPY), COPY_MAGIC, 1);
     }
 
     private static Optional<ByteBuffer> textOf(Path file) {
@@ -191,7 +191,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
     }
 
     /** Writes the file atomically and durably, because the node could not start with a torn identity file. */
-    private void write(Path file) throws IOException {
+    private void write(Disk disk, Path file) throws IOException {
         Properties properties = new Properties();
         properties.setProperty("version", String.valueOf(FORMAT));
         properties.setProperty("cluster.id", clusterId);
@@ -200,7 +200,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
         properties.setProperty("cluster.nodes", FoundingNodes.format(foundingNodes));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         properties.store(bytes, "Whose data this directory holds. Written once; do not edit.");
-        new LocalDisk().replace(file, ByteBuffer.wrap(bytes.toByteArray()));
+        disk.replace(file, ByteBuffer.wrap(bytes.toByteArray()));
     }
 
     private static NodeStartException wrongDirectory(String message, String hint) {

@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import io.raftlog.log.disk.LocalDisk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -91,7 +92,7 @@ class HostileTextFilesProperties {
     void aGarbledIdentityIsParsedOrRefused(@ForAll("identities") byte[] bytes) throws Exception {
         Path file = Files.write(folder.resolve(NodeIdentity.FILE), bytes);
 
-        Optional<Refusal> refusal = refusal(() -> NodeIdentity.readOrWrite(folder, NodeConfig.of(MINIMAL)));
+        Optional<Refusal> refusal = refusal(() -> NodeIdentity.readOrWrite(new LocalDisk(), folder, NodeConfig.of(MINIMAL)));
 
         refusal.ifPresent(wrong -> {
             assertThat(wrong.code()).isEqualTo(ErrorCode.WRONG_DATA_DIRECTORY);
@@ -111,7 +112,7 @@ class HostileTextFilesProperties {
         assertThat(refusal(() -> NodeConfig.load(folder.resolve("node.properties"), Map.of(), MINIMAL)))
                 .hasValueSatisfying(
                         broken -> assertThat(broken.message()).contains("node.properties at byte " + (1 << 20)));
-        assertThat(refusal(() -> NodeIdentity.readOrWrite(folder, NodeConfig.of(MINIMAL))))
+        assertThat(refusal(() -> NodeIdentity.readOrWrite(new LocalDisk(), folder, NodeConfig.of(MINIMAL))))
                 .hasValueSatisfying(
                         wrong -> assertThat(wrong.message()).contains(NodeIdentity.FILE + " at byte " + (1 << 20)));
     }
@@ -157,7 +158,7 @@ class HostileTextFilesProperties {
     @Provide
     Arbitrary<byte[]> identities() throws Exception {
         Path at = Files.createTempDirectory("texts");
-        NodeIdentity.readOrWrite(at, NodeConfig.of(MINIMAL));
+        NodeIdentity.readOrWrite(new LocalDisk(), at, NodeConfig.of(MINIMAL));
         byte[] written = Files.readAllBytes(at.resolve(NodeIdentity.FILE));
         Files.delete(at.resolve(NodeIdentity.FILE));
         Files.delete(at);

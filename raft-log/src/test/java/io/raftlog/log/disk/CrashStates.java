@@ -39,7 +39,7 @@ public final class CrashStates {
     private CrashStates(SimulatedDisk disk) {
         directories = disk.directories();
         durableNames = new TreeMap<>(disk.durableNames());
-        pending = List.copyOf(disk.pending());
+        pending = new ArrayList<>(disk.pending());
         durableNames.values().forEach(file -> durableBytes.put(file, file.durable));
         for (Change change : pending) {
             if (change instanceof SimulatedDisk.Link link) {
@@ -52,6 +52,31 @@ public final class CrashStates {
 
     public static CrashStates of(SimulatedDisk disk) {
         return new CrashStates(disk);
+    }
+
+    /**
+     * Like {@link #of}, but files whose names contain a text are never torn, and never left under a temporary name. Each unforced
+     * file would otherwise multiply the number of states.
+     */
+    public static CrashStates withWholeFiles(SimulatedDisk disk, String text) {
+        var states = new CrashStates(disk);
+        Map<Content, Path> names = new HashMap<>();
+        states.durableNames.forEach((name, file) -> names.put(file, name));
+        for (Change change : states.pending) {
+            if (change instanceof SimulatedDisk.Link link) {
+                names.put(link.file(), link.name());
+            }
+        }
+        names.forEach((file, name) -> {
+            if (name.toString().contains(text)) {
+                states.durableBytes.put(file, file.current);
+                states.pending.removeIf(
+                        change -> SimulatedDisk.isOf(file, change) || change.equals(new SimulatedDisk.Link(name, file)));
+            }
+        });
+        // Writes to a file that has no name any more change no state.
+        states.pending.removeIf(change -> change instanceof Write write && !states.durableBytes.containsKey(write.file()));
+        return states;
     }
 
     /** Returns the number of crash states, including duplicates. */
