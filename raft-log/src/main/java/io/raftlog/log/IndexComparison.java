@@ -7,15 +7,14 @@ import java.io.IOException;
 import java.util.Objects;
 
 /**
- * Compares index entries that no {@link IndexChecksum} covers with the batches in the log file. The offset index is not
- * compared, because readers check each entry that they use.
+ * Compares index entries that no {@link IndexChecksum} covers with the batches in the log file.
  *
  * <p>Both methods throw {@link CorruptLogException} if the log file is damaged, so a damaged batch never refutes an index.
  *
  * <p>Confined to one thread.
  */
 record IndexComparison(Disk disk, SegmentFiles files, int logBytes, SegmentIndexes indexes) {
-    /** Whether the indexes have exactly the abort markers of a range of offsets, and none of its timestamps is missing. */
+    /** Whether the indexes have the positions, the largest timestamp and exactly the abort markers of a range of offsets. */
     boolean matchesBatches(long from, long to) throws IOException {
         // Recovery reads the timestamps after the last offset index entry in any case.
         int timedBytes = indexes.floorPosition(to - 1);
@@ -23,9 +22,13 @@ record IndexComparison(Disk disk, SegmentFiles files, int logBytes, SegmentIndex
                 TransactionIndex.Cursor entries = entriesFrom(from)) {
             AbortedTransaction entry = entries.next();
             BatchCursor batch = cursorNear(from, log);
+            int floor = batch.position();
             while (batch.nextOffset() < to && batch.nextTo(from)) {
                 AbortedTransaction indexed = entry != null && entry.lastOffset() < batch.nextOffset() ? entry : null;
+                int previousFloor = floor;
+                floor = indexes.floorPosition(batch.nextOffset() - 1);
                 if (!Objects.equals(indexed, batch.span().aborted())
+                        || (floor != previousFloor && floor != batch.position())
                         || (batch.position() < timedBytes && batch.header().maxTimestamp() > indexes.maxTimestamp())) {
                     batch.requireCrc();
                     return false;

@@ -231,8 +231,12 @@ public final class Segment {
         if (near > firstEnd) {
             BatchCursor cursor = cursor(near, limit);
             // Index files of 0.9.0 had no checksum, so check the batch at the indexed position before relying on it.
-            if (cursor.beginsBy(endOffset)) {
-                return lastEnd(cursor, near, endOffset, maxEnd);
+            try {
+                if (cursor.beginsBy(endOffset)) {
+                    return lastEnd(cursor, near, endOffset, maxEnd);
+                }
+            } catch (CorruptLogException e) {
+                // The index may be wrong, so walk from the first batch.
             }
         }
         return lastEnd(first, firstEnd, endOffset, maxEnd);

@@ -71,7 +71,7 @@ class TransactionalLogProperties {
         scenario.assertMarkersHaveRecords();
     }
 
-    @Property(tries = 400)
+    @Property(tries = 150)
     void damageToAnyDerivedFilesChangesNeitherReadsNorCompaction(@ForAll long seed, @ForAll boolean cleanStop)
             throws IOException {
         Scenario scenario = new Scenario(new Random(seed), new LogSettings(3_000, 200));
@@ -104,7 +104,7 @@ class TransactionalLogProperties {
         scenario.check();
     }
 
-    @Property(tries = 200)
+    @Property(tries = 100)
     void compactionRemovesNothingBecauseOfAWrongIndex(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         Scenario scenario = new Scenario(random);

@@ -56,7 +56,8 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
      * Checks the directory's identity against the configuration. Writes a new identity if the directory holds no data
      * yet, and restores a damaged one from its copy.
      */
-    static NodeIdentity readOrWrite(Disk disk, Path directory, NodeConfig config) throws IOException, NodeStartException {
+    static NodeIdentity readOrWrite(Disk disk, Path directory, NodeConfig config)
+            throws IOException, NodeStartException {
         Path file = directory.resolve(FILE);
         Optional<NodeIdentity> copied = readCopy(disk, directory, config);
         if (copied.isPresent()) {

@@ -1,6 +1,5 @@
 package io.raftlog.broker.storage;
 
-import io.raftlog.log.disk.LocalDisk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +7,7 @@ import io.raftlog.broker.config.ConfigKeys;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.hostile.Garbled;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.io.IOException;
@@ -92,7 +92,8 @@ class HostileTextFilesProperties {
     void aGarbledIdentityIsParsedOrRefused(@ForAll("identities") byte[] bytes) throws Exception {
         Path file = Files.write(folder.resolve(NodeIdentity.FILE), bytes);
 
-        Optional<Refusal> refusal = refusal(() -> NodeIdentity.readOrWrite(new LocalDisk(), folder, NodeConfig.of(MINIMAL)));
+        Optional<Refusal> refusal =
+                refusal(() -> NodeIdentity.readOrWrite(new LocalDisk(), folder, NodeConfig.of(MINIMAL)));
 
         refusal.ifPresent(wrong -> {
             assertThat(wrong.code()).isEqualTo(ErrorCode.WRONG_DATA_DIRECTORY);

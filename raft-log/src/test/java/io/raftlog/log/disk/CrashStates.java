@@ -70,12 +70,13 @@ public final class CrashStates {
         names.forEach((file, name) -> {
             if (name.toString().contains(text)) {
                 states.durableBytes.put(file, file.current);
-                states.pending.removeIf(
-                        change -> SimulatedDisk.isOf(file, change) || change.equals(new SimulatedDisk.Link(name, file)));
+                states.pending.removeIf(change ->
+                        SimulatedDisk.isOf(file, change) || change.equals(new SimulatedDisk.Link(name, file)));
             }
         });
         // Writes to a file that has no name any more change no state.
-        states.pending.removeIf(change -> change instanceof Write write && !states.durableBytes.containsKey(write.file()));
+        states.pending.removeIf(
+                change -> change instanceof Write write && !states.durableBytes.containsKey(write.file()));
         return states;
     }
 
