@@ -52,7 +52,7 @@ record IndexChecksum(long endOffset, int minLogBytes, int timeBytes, int crc) {
         }
         ByteBuffer content = bytes.slice(bytes.capacity() - Integer.BYTES - CONTENT_BYTES, CONTENT_BYTES);
         var found = new IndexChecksum(content.getLong(), content.getInt(), content.getInt(), content.getInt());
-        return found.toBytes().equals(bytes.flip()) ? Optional.of(found) : Optional.empty();
+        return found.timeBytes >= 0 && found.toBytes().equals(bytes.flip()) ? Optional.of(found) : Optional.empty();
     }
 
     /** Whether the covered entries of these indexes are those from which the checksum was computed. */

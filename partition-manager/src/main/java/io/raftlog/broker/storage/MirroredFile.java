@@ -31,10 +31,10 @@ final class MirroredFile {
         return original.path();
     }
 
-    /** Replaces the content durably. The copy comes first, so that it is never the older one. */
+    /** Replaces the content of both files durably. After a failure, the original decides whether that has happened. */
     void write(ByteBuffer content) throws IOException {
-        copy.write(content);
         original.write(content);
+        copy.write(content);
     }
 
     /**

@@ -91,7 +91,7 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
             identity = read(
                     copy.path(), parse(UTF_8.decode(content.get().duplicate()).toString()));
             identity.requireMatches(config, directory);
-        } catch (NodeStartException foreign) {
+        } catch (NodeStartException | IllegalArgumentException unusable) {
             return Optional.empty();
         }
         Path file = directory.resolve(FILE);
