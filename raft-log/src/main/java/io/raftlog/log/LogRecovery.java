@@ -6,6 +6,7 @@ import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.FileCache.CachedFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -244,6 +245,7 @@ final class LogRecovery {
             Optional<DurablePrefix> durable = durablePrefix(file, files, size, names);
             DurablePrefix known =
                     durable.isPresent() ? durable.get() : new DurablePrefix(emptyIndexes(files), 0, files.baseOffset());
+            writeAgain(file, known.bytes(), size);
             SegmentIndexes indexes = known.indexes();
             BatchCursor cursor = new BatchCursor(file, files.log(), known.bytes(), size, BatchCursor.SCAN_WINDOW_BYTES);
             int validBytes = known.bytes();
@@ -272,6 +274,19 @@ final class LogRecovery {
             file.close();
             throw e;
         }
+    }
+
+    /**
+     * Writes the bytes after the checkpoint again, and forces them. After a failed writeback Linux keeps the pages in the cache, marks them
+     * clean, and reports the error only once. So reads and a force would succeed, although the disk lacks the bytes.
+     */
+    private static void writeAgain(DiskFile file, int from, int size) throws IOException {
+        ByteBuffer window = ByteBuffer.allocate(Math.min(BatchCursor.SCAN_WINDOW_BYTES, size - from));
+        for (long at = from; at < size; at += window.capacity()) {
+            file.read(window.clear(), at);
+            file.write(List.of(window.flip()), at);
+        }
+        file.force();
     }
 
     /**

@@ -149,6 +149,24 @@ class RecoveryTest {
         }
     }
 
+    /** Linux keeps the pages of a failed writeback in the cache, as clean ones, and reports the failure only once. */
+    @Test
+    void batchesThatOnlyThePageCacheHasAreWrittenAgain() throws IOException {
+        PartitionLog failed = PartitionLog.open(directory, SETTINGS, disk);
+        failed.roll();
+        List<Batch> more = Batches.appendSingly(failed, 3, 50);
+        disk.failNextForce();
+        assertThatThrownBy(failed::flush).isInstanceOf(IOException.class);
+
+        PartitionLog restarted = PartitionLog.open(directory, SETTINGS, disk, new CheckpointedExtent(0, 32));
+        assertThat(restarted.durableEndOffset()).isEqualTo(35);
+        disk.crash();
+
+        try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk)) {
+            assertThat(Batches.bytesOf(Batches.read(log, 32, 35, 1 << 20))).isEqualTo(Batches.bytesOf(more));
+        }
+    }
+
     @Test
     void aDamagedFirstSegmentFileIsRewritten() throws IOException {
         disk.place(directory.resolve(FirstSegment.NAME), new byte[26]);
