@@ -235,13 +235,19 @@ public final class Node implements AutoCloseable {
         LogMaintenance logs = resources.add(new LogMaintenance(
                 config,
                 context.images(),
+                storage.directory(),
                 storage.replicas(),
                 consensus::busyPartitions,
                 context.clock(),
                 context.tasks(),
                 context.threads().bulk(),
-                consensus.reports()::report));
-        context.notices().add(() -> logs.notices(context.images().latest()));
+                new LogMaintenance.Cluster(
+                        consensus.host().peers().port(),
+                        consensus.liveness()::suspects,
+                        id -> consensus.liveness().leaders().find(id).map(leader -> leader.nodeId()),
+                        consensus.reports()::report)));
+        context.monitoring().ifPresent(monitoring -> monitoring.metrics().register(logs));
+        context.notices().add(logs::notices);
         storage.state().watchPeers(consensus.liveness()::producerPressure);
         storage.state().watchBusy(consensus::busyPartitions);
         measureBudgets(context, consensus, coordinator);

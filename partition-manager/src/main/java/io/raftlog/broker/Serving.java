@@ -31,6 +31,7 @@ import io.raftlog.broker.api.SecurityHandler;
 import io.raftlog.broker.api.SecurityPeers;
 import io.raftlog.broker.api.SecurityStatusHandler;
 import io.raftlog.broker.api.ServingGate;
+import io.raftlog.broker.api.SkipHandler;
 import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.api.TopicHandler;
 import io.raftlog.broker.api.TransactionHandler;
@@ -466,6 +467,7 @@ record Serving(
                 new ConfigHandler(
                         shared.api(), metadata, topics, config.timing().groups(), configCapacity, node.audit()),
                 new CompactionHandler(metadata, logs::maintainer, logs::compactSoon, clock),
+                new SkipHandler(logs::skip),
                 new MembershipHandler(metadata, consensus.levels(), shared.nodeReports()::planInputs, node.clock()),
                 new RecoveryHandler(config.clusterId(), recovery.coordinator()::recover),
                 status,

@@ -91,6 +91,7 @@ class GrpcPermissionsTest {
             GetNodeStatus | topic_id: $orders | describe topic orders
             GetCompaction | topic_id: $payroll | describe topic payroll
             GetCompaction | topic_id: $payroll without_delay: true | alter topic payroll
+            SkipLostRecords | partition {topic_id: $orders} to_offset: 1 | delete topic orders
             MoveReplicas | even_out: true dry_run: true | alter cluster
             CancelMove | topic: "orders" | alter cluster
             ChangeNode | node_id: 1 change: UNDRAIN | alter cluster

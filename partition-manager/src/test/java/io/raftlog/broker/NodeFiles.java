@@ -4,6 +4,8 @@ import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.raft.journal.SavedLog;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -109,10 +111,24 @@ record NodeFiles(Path root) {
 
     /** Changes one bit of the oldest records. */
     void flipBit(UUID group) throws IOException {
+        flipBit(group, 0);
+    }
+
+    /** The content of the oldest segment. */
+    byte[] records(UUID group) throws IOException {
+        return Files.readAllBytes(oldestLog(group));
+    }
+
+    /** Changes one bit of a batch in the oldest segment. */
+    void flipBit(UUID group, long baseOffset) throws IOException {
+        long position = IN_FIRST_RECORD;
+        for (RecordBatch batch : RecordBatches.in(ByteBuffer.wrap(records(group)))) {
+            position += batch.baseOffset() < baseOffset ? batch.sizeInBytes() : 0;
+        }
         try (FileChannel log = FileChannel.open(oldestLog(group), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             ByteBuffer one = ByteBuffer.allocate(1);
-            log.read(one, IN_FIRST_RECORD);
-            log.write(ByteBuffer.wrap(new byte[] {(byte) (one.get(0) ^ 1)}), IN_FIRST_RECORD);
+            log.read(one, position);
+            log.write(ByteBuffer.wrap(new byte[] {(byte) (one.get(0) ^ 1)}), position);
         }
     }
 

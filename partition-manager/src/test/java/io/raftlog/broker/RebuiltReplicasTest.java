@@ -38,10 +38,7 @@ class RebuiltReplicasTest {
 
     @BeforeEach
     void writeUntilRaftLogsArePurged() throws Exception {
-        nodes = new TestCluster(folder, 3)
-                .with(TestCluster.SHORT_RAFT_LOGS)
-                .with(Map.of("scrub.interval.ms", "500"))
-                .start();
+        nodes = new TestCluster(folder, 3).with(TestCluster.SHORT_RAFT_LOGS).start();
         orders = nodes.createPartition("orders");
         group = NodeFiles.groupOf(orders);
         for (int nodeId = 1; nodeId <= 3; nodeId++) {
@@ -79,30 +76,6 @@ class RebuiltReplicasTest {
 
         awaitRebuilt();
         assertThat(nodes.files(BROKEN).wasSeeded(group)).isTrue();
-        assertVotesAndHasAllRecords();
-    }
-
-    @Test
-    void aReplicaWithAFlippedBitIsFoundAndRebuilt() throws Exception {
-        nodes.stop(BROKEN);
-        nodes.files(BROKEN).flipBit(group);
-
-        nodes.start();
-
-        eventually().until(() -> nodes.files(BROKEN).wasSeeded(group));
-        awaitRebuilt();
-        assertVotesAndHasAllRecords();
-    }
-
-    @Test
-    void aLeaderWithADamagedReplicaHandsOverAndIsRebuilt() throws Exception {
-        int leader = nodes.leaderOf(orders);
-        NodeFiles damaged = nodes.files(leader);
-
-        damaged.flipBit(group);
-
-        eventually().until(() -> damaged.wasSeeded(group));
-        nodes.awaitStable();
         assertVotesAndHasAllRecords();
     }
 

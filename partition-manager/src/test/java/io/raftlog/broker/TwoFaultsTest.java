@@ -135,7 +135,6 @@ class TwoFaultsTest {
         nodes.files(3).wipe();
         produce(1);
         nodes.files(2).flipBit(NodeFiles.groupOf(orders));
-        eventually().until(() -> nodes.metadata().getMovesCount() == 1);
 
         nodes.start();
 
@@ -153,7 +152,6 @@ class TwoFaultsTest {
         nodes.stop(3);
         produce(1);
         nodes.files(2).flipBit(NodeFiles.groupOf(orders));
-        eventually().until(() -> nodes.metadata().getMovesCount() == 1);
 
         nodes.changeNode(3, ChangeNodeRequest.Change.REMOVE_WITH_REPLICAS);
 

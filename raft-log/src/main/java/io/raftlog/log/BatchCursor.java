@@ -1,7 +1,7 @@
 package io.raftlog.log;
 
 import io.raftlog.log.disk.CorruptLogException;
-import io.raftlog.log.disk.DiskFile;
+import io.raftlog.log.disk.ReadableFile;
 import io.raftlog.record.BatchHeader;
 import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
@@ -31,7 +31,7 @@ public final class BatchCursor {
     /** The position of the CRC in a batch. The CRC covers the rest of the batch. */
     private static final int CRC_POSITION = 17;
 
-    private final DiskFile file;
+    private final ReadableFile file;
     private final Path path;
     private final int limit;
     private ByteBuffer window;
@@ -45,16 +45,32 @@ public final class BatchCursor {
     /**
      * A cursor before the batch that begins at {@code from}. Only the first {@code limit} bytes of the file are read.
      */
-    BatchCursor(DiskFile file, Path path, int from, int limit, int windowBytes) {
+    BatchCursor(ReadableFile file, Path path, int from, int limit, int windowBytes) {
+        this(
+                file,
+                path,
+                from,
+                limit,
+                ByteBuffer.allocate(Math.min(windowBytes, Math.max(RecordBatch.HEADER_BYTES, limit - from)))
+                        .limit(0));
+    }
+
+    /** @param window the read buffer. Up to its limit it must have the file's bytes from {@code from} on */
+    BatchCursor(ReadableFile file, Path path, int from, int limit, ByteBuffer window) {
         this.file = file;
         this.path = path;
         this.limit = limit;
-        this.window = ByteBuffer.allocate(Math.min(windowBytes, Math.max(RecordBatch.HEADER_BYTES, limit - from)))
-                .limit(0);
+        this.window = window;
         this.windowPosition = from;
         this.position = from;
         this.nextPosition = from;
         this.nextOffset = -1;
+    }
+
+    /** Makes {@link #next} check the base offset of the first batch too. Returns this cursor. */
+    BatchCursor expecting(long baseOffset) {
+        nextOffset = baseOffset;
+        return this;
     }
 
     /**
@@ -67,10 +83,7 @@ public final class BatchCursor {
         if (nextPosition == limit) {
             return false;
         }
-        if (limit - nextPosition < RecordBatch.HEADER_BYTES) {
-            throw corrupt("only " + (limit - nextPosition) + " bytes are left, less than a batch header");
-        }
-        BatchHeader found = headerAt(nextPosition);
+        BatchHeader found = peek();
         if (found.sizeInBytes() > limit - nextPosition) {
             throw corrupt("a batch of " + found.sizeInBytes() + " bytes reaches beyond the end at byte " + limit);
         }
@@ -94,10 +107,12 @@ public final class BatchCursor {
         }
     }
 
-    /** Whether there is a next batch that begins at or before {@code offset}. Does not advance the cursor. */
-    boolean beginsBy(long offset) throws IOException {
-        return limit - nextPosition >= RecordBatch.HEADER_BYTES
-                && headerAt(nextPosition).baseOffset() <= offset;
+    /** The header of the next batch, without advancing the cursor. */
+    BatchHeader peek() throws IOException {
+        if (limit - nextPosition < RecordBatch.HEADER_BYTES) {
+            throw corrupt("only " + (limit - nextPosition) + " bytes are left, less than a batch header");
+        }
+        return headerAt(nextPosition);
     }
 
     /** Advances to the first batch that contains {@code offset} or lies after it. Returns false if there is none. */
@@ -114,7 +129,12 @@ public final class BatchCursor {
         return position;
     }
 
-    /** Offset after the current batch; -1 before the first. */
+    /** The file position after the current batch. */
+    int endPosition() {
+        return nextPosition;
+    }
+
+    /** Offset after the current batch. Before the first it is the expected offset, or -1. */
     long nextOffset() {
         return nextOffset;
     }
@@ -158,15 +178,23 @@ public final class BatchCursor {
      * memory.
      */
     public void requireCrc() throws IOException {
-        boolean streams = header().sizeInBytes() > Math.max(window.capacity(), RecordBatch.DEFAULT_MAX_BYTES);
-        if (!(streams ? streamedCrcMatches() : batch().crcMatches())) {
+        if (!crcMatches(position, nextPosition)) {
             throw new CorruptLogException(
                     path, position, "the batch at offset " + header().baseOffset() + " has a wrong CRC");
         }
     }
 
-    /** Throws if the current batch has records and a wrong leader epoch; see {@link PinnedLog#verify}. */
-    void requireEpoch(LongToIntFunction epochAt) throws IOException {
+    /**
+     * Throws if the current batch does not match its CRC, or has records and a wrong leader epoch, which the CRC does not cover.
+     *
+     * @param epochAt the leader epoch of the record at an offset; {@link RecordBatch#NO_LEADER_EPOCH} if unknown
+     */
+    void requireIntact(LongToIntFunction epochAt) throws IOException {
+        requireEpoch(epochAt);
+        requireCrc();
+    }
+
+    private void requireEpoch(LongToIntFunction epochAt) throws IOException {
         int expected = epochAt.applyAsInt(header().baseOffset());
         int found = window.getInt(inWindow(position + EPOCH_POSITION, Integer.BYTES));
         // An empty batch may span several epochs.
@@ -181,11 +209,17 @@ public final class BatchCursor {
         }
     }
 
-    private boolean streamedCrcMatches() throws IOException {
-        int expected = window.getInt(inWindow(position + CRC_POSITION, Integer.BYTES));
+    /** Whether the next batch would match its CRC if it ended at a position, whatever its header says. */
+    boolean crcMatchesUpTo(int end) throws IOException {
+        return crcMatches(nextPosition, end);
+    }
+
+    private boolean crcMatches(int start, int end) throws IOException {
+        int expected = window.getInt(inWindow(start + CRC_POSITION, Integer.BYTES));
         var crc = new CRC32C();
-        for (int from = position + CRC_POSITION + Integer.BYTES; from < nextPosition; ) {
-            int length = Math.min(window.capacity(), nextPosition - from);
+        for (int from = start + CRC_POSITION + Integer.BYTES; from < end; ) {
+            int buffered = windowPosition + window.limit() - from;
+            int length = Math.min(buffered > 0 ? buffered : window.capacity(), end - from);
             crc.update(window.slice(inWindow(from, length), length));
             from += length;
         }

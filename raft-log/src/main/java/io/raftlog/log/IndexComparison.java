@@ -9,7 +9,7 @@ import java.util.Objects;
 /**
  * Compares index entries that no {@link IndexChecksum} covers with the batches in the log file.
  *
- * <p>Both methods throw {@link CorruptLogException} if the log file is damaged, so a damaged batch never refutes an index.
+ * <p>Both methods throw {@link CorruptLogException} if the log file is damaged.
  *
  * <p>Confined to one thread.
  */
@@ -37,7 +37,7 @@ record IndexComparison(Disk disk, SegmentFiles files, int logBytes, SegmentIndex
                     entry = entries.next();
                 }
             }
-            return true;
+            return batch.nextOffset() >= to;
         }
     }
 

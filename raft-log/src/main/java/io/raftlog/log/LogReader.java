@@ -1,8 +1,12 @@
 package io.raftlog.log;
 
+import com.google.common.collect.Streams;
+import io.raftlog.log.SegmentScan.Boundary;
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.FileCache.FileGoneException;
 import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -32,8 +36,10 @@ final class LogReader {
     private final Path directory;
     private final Supplier<LogView> view;
     private final BooleanSupplier closed;
+    private final LogInspection inspection;
 
-    LogReader(Disk disk, Path directory, Supplier<LogView> view, BooleanSupplier closed) {
+    LogReader(Disk disk, Path directory, Supplier<LogView> view, BooleanSupplier closed, LogInspection inspection) {
+        this.inspection = inspection;
         this.disk = disk;
         this.directory = directory;
         this.view = view;
@@ -60,26 +66,41 @@ final class LogReader {
 
     /** See {@link PartitionLog#find}. */
     StoredBatches find(long offset, long endOffset, int maxBytes) throws IOException {
-        return find(offset, endOffset, maxBytes, (snapshot, range, limit) -> List.of())
-                .batches();
+        return find(offset, endOffset, maxBytes, (snapshot, range) -> List.of()).batches();
     }
 
     /** See {@link PartitionLog#findCommitted}. */
     CommittedBatches findCommitted(long offset, long lastStableOffset, int maxBytes) throws IOException {
-        return find(offset, lastStableOffset, maxBytes, (snapshot, range, limit) -> {
-            if (!snapshot.mayHaveAbortedFrom(offset)) {
-                return List.of();
-            }
+        return find(offset, lastStableOffset, maxBytes, (snapshot, range) -> {
             // Search for aborted transactions only up to the end of this read. Otherwise each fetch would scan all
             // later aborted transactions, and a lagging consumer would need quadratic time to catch up.
-            long end = range.segment().offsetAt(range.position() + range.length(), limit, lastStableOffset);
-            return snapshot.abortedIn(offset, end);
+            long end = range.end().offset();
+            if (snapshot.undecidedFor(offset, end).isPresent() && hasTransactions(range)) {
+                requireDecided(snapshot, offset, end);
+            }
+            return snapshot.mayHaveAbortedFrom(offset) ? snapshot.abortedIn(offset, end) : List.of();
         });
+    }
+
+    private boolean hasTransactions(Segment.Range range) throws IOException {
+        return Streams.stream(RecordBatches.in(new SegmentSlice(range, inspection).read()))
+                .anyMatch(batch -> batch.isTransactional() && !batch.isControl());
+    }
+
+    /** Throws if a damaged marker may have aborted records in the range. */
+    private static void requireDecided(LogView snapshot, long from, long to) throws CorruptLogException {
+        Optional<CorruptLogException> problem = snapshot.undecidedFor(from, to).flatMap(Segment::problem);
+        if (problem.isPresent()) {
+            throw problem.get();
+        }
     }
 
     /** See {@link PartitionLog#abortedIn}. */
     List<AbortedTransaction> abortedIn(long from, long to) throws IOException {
-        return read(snapshot -> snapshot.abortedIn(from, to));
+        return read(snapshot -> {
+            requireDecided(snapshot, from, to);
+            return snapshot.abortedIn(from, to);
+        });
     }
 
     /** See {@link PartitionLog#abortMarkerFrom}. */
@@ -96,7 +117,7 @@ final class LogReader {
      * because compaction may change both the batches and the aborted transactions.
      */
     private interface AbortedIn {
-        List<AbortedTransaction> range(LogView snapshot, Segment.Range range, int limit) throws IOException;
+        List<AbortedTransaction> range(LogView snapshot, Segment.Range range) throws IOException;
     }
 
     /** @param gaps the bytes of the empty batches that precede {@code range} */
@@ -118,7 +139,7 @@ final class LogReader {
                 return gaps.sizeInBytes() == 0 ? CommittedBatches.NONE : new CommittedBatches(gaps, List.of());
             }
             if (range.segment().retain()) {
-                StoredBatches slice = new SegmentSlice(range.segment(), range.position(), range.length());
+                StoredBatches slice = new SegmentSlice(range, inspection);
                 return new CommittedBatches(
                         gaps.sizeInBytes() == 0 ? slice : new JoinedBatches(gaps, slice),
                         found.get().aborted());
@@ -130,8 +151,7 @@ final class LogReader {
      * Reads past leading empty batches, even across segments, until it reaches a batch with records. Some clients do
      * not advance on a response without records, and would fetch the same offset forever.
      */
-    private static Found find(LogView snapshot, long offset, long end, int maxBytes, AbortedIn abortedIn)
-            throws IOException {
+    private Found find(LogView snapshot, long offset, long end, int maxBytes, AbortedIn abortedIn) throws IOException {
         ByteArrayOutputStream gaps = new ByteArrayOutputStream(0);
         long next = offset;
         for (int skipped = 0; ; skipped++) {
@@ -143,13 +163,14 @@ final class LogReader {
             if (range.gapEnd() < 0 || range.gapEnd() >= end || skipped == MAX_LEADING_EMPTY_BATCHES) {
                 List<AbortedTransaction> aborted = range.length() == 0
                         ? List.of()
-                        : from(snapshot, range.segment(), (segment, limit) -> abortedIn.range(snapshot, range, limit));
+                        : from(snapshot, range.segment(), (segment, limit) -> abortedIn.range(snapshot, range));
                 return new Found(ByteBuffer.wrap(gaps.toByteArray()), range, aborted);
             }
             gaps.writeBytes(from(snapshot, range.segment(), (segment, limit) -> {
-                byte[] gap = new byte[RecordBatch.HEADER_BYTES];
-                segment.readBytes(ByteBuffer.wrap(gap), range.position());
-                return gap;
+                var gapEnd = new Boundary(range.start().position() + RecordBatch.HEADER_BYTES, range.gapEnd());
+                return new SegmentSlice(new Segment.Range(segment, range.start(), gapEnd, -1), inspection)
+                        .read()
+                        .array();
             }));
             next = range.gapEnd();
         }
@@ -179,9 +200,14 @@ final class LogReader {
                 throw new IllegalArgumentException("offset " + endOffset + " is not in " + snapshot.startOffset() + ".."
                         + snapshot.endOffset() + " of " + directory);
             }
-            PinnedLog pinned = PinnedLog.of(snapshot, endOffset);
-            if (pinned != null) {
-                return pinned;
+            try {
+                PinnedLog pinned = PinnedLog.of(snapshot, endOffset);
+                if (pinned != null) {
+                    return pinned;
+                }
+            } catch (CorruptLogException e) {
+                inspection.suspect(e);
+                throw e;
             }
         }
     }
@@ -284,6 +310,9 @@ final class LogReader {
                 }
             } catch (IOException | RuntimeException e) {
                 if (snapshot.truncations() == view.get().truncations()) {
+                    if (e instanceof CorruptLogException damaged) {
+                        inspection.suspect(damaged);
+                    }
                     throw e;
                 }
             }

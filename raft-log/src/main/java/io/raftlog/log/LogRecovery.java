@@ -1,6 +1,7 @@
 package io.raftlog.log;
 
 import io.raftlog.log.RecoveryReport.TailCut;
+import io.raftlog.log.SegmentScan.Boundary;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
@@ -14,6 +15,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A sealed segment was forced to disk before the next one was created, so only the batch headers after its last
  * index entry are checked. These batches must end at the next segment's base offset. Only the last segment may have a
  * torn tail. Its batches are checked against their CRC, unless they are known to be durable.
+ *
+ * <p>Damaged or missing batches below the checkpoint are committed, and other replicas have them. They are recorded as {@link Damage},
+ * and the log opens. No byte of a log file is removed.
  *
  * <p>Confined to one thread.
  */
@@ -55,26 +62,33 @@ final class LogRecovery {
         this.logBytes = settings.indexes().logBytes();
     }
 
-    /** Opens the log's segments. If recovery fails, the segments that were already opened are closed. */
-    LogView recover() throws IOException {
+    /**
+     * Opens the log's segments. If recovery fails, the segments that were already opened are closed.
+     *
+     * @throws CancellationException if {@code wanted} returns false
+     */
+    LogView recover(BooleanSupplier wanted) throws IOException {
         disk.createDirectories(directory);
         finishSwaps();
         Set<String> names = new LinkedHashSet<>(disk.list(directory));
         List<Long> bases = names.stream()
                 .flatMap(name -> SegmentFiles.baseOfLog(name).stream())
                 .sorted()
-                .toList();
+                .collect(Collectors.toCollection(ArrayList::new));
         Optional<Long> first = firstSegment.read();
         if ((first.isPresent() || durableBelow > 0) && !bases.isEmpty()) {
-            requireFirst(first.orElse(checkpointStartOffset), bases.get(0));
+            requireFirst(first, bases);
         }
         try {
             removeLeftovers(names, bases);
             for (int i = 0; i + 1 < bases.size(); i++) {
+                if (!wanted.getAsBoolean()) {
+                    throw new CancellationException();
+                }
                 openSealed(new SegmentFiles(directory, bases.get(i)), bases.get(i + 1), names);
             }
             if (bases.isEmpty()) {
-                requireDurable(new SegmentFiles(directory, 0), 0, "there is no log file");
+                requireDurable(new SegmentFiles(directory, 0), new Boundary(0, 0));
                 segments.add(newSegment(disk, new SegmentFiles(directory, 0), settings));
             } else {
                 openLast(new SegmentFiles(directory, bases.get(bases.size() - 1)), names);
@@ -97,16 +111,21 @@ final class LogRecovery {
     }
 
     /**
-     * Throws if the first segment is missing. This needs a check of its own, because unlike the loss of a later segment
-     * it leaves no gap between segments.
+     * Handles a missing first segment. This needs a check of its own, because unlike the loss of a later segment it leaves no gap between
+     * segments. An empty file takes its place if its offsets are known and below the checkpoint.
      */
-    private void requireFirst(long expected, long found) throws CorruptLogException {
-        if (found > Math.max(expected, checkpointStartOffset)) {
-            throw new CorruptLogException(
-                    new SegmentFiles(directory, expected).log(),
-                    0,
-                    "is missing: the first remaining segment begins at offset " + found);
+    private void requireFirst(Optional<Long> first, List<Long> bases) throws IOException {
+        var expected = new SegmentFiles(directory, first.orElse(checkpointStartOffset));
+        long found = bases.get(0);
+        if (found <= Math.max(expected.baseOffset(), checkpointStartOffset)) {
+            return;
         }
+        if (first.isEmpty() || found > durableBelow) {
+            throw new CorruptLogException(
+                    expected.log(), 0, "is missing: the first remaining segment begins at offset " + found);
+        }
+        disk.create(expected.log()).close();
+        bases.add(0, expected.baseOffset());
     }
 
     static Segment newSegment(Disk disk, SegmentFiles files, LogSettings settings) throws IOException {
@@ -181,9 +200,11 @@ final class LogRecovery {
                     SegmentIndexes.load(disk, files, size, nextBase, settings.indexIntervalBytes(), names);
             boolean valid = loaded.isPresent()
                     && indexMatchesTail(loaded.get(), file, files, size, nextBase)
-                    && new Segment(files, file, loaded.get(), size).containsMaxTimestamp(size);
-            SegmentIndexes indexes = valid ? loaded.get() : rebuild(file, files, size, nextBase);
-            add(new Segment(files, file, indexes, size));
+                    && containsMaxTimestamp(new Segment(files, file, loaded.get(), size));
+            add(
+                    valid
+                            ? new Segment(files, file, loaded.get(), size)
+                            : scanSealed(file, files, new Boundary(size, nextBase), loaded));
             file.unpin();
         } catch (IOException | RuntimeException e) {
             file.close();
@@ -212,67 +233,75 @@ final class LogRecovery {
         return timesCovered && cursor.nextOffset() == nextBase;
     }
 
-    private SegmentIndexes rebuild(DiskFile file, SegmentFiles files, int size, long nextBase) throws IOException {
-        SegmentIndexes indexes = emptyIndexes(files);
-        BatchCursor cursor = new BatchCursor(file, files.log(), 0, size, BatchCursor.STEP_WINDOW_BYTES);
-        long next = files.baseOffset();
-        while (cursor.next()) {
-            requireFirstAtBase(cursor, files);
-            indexes.add(cursor.span(), cursor.position());
-            next = cursor.nextOffset();
+    private static boolean containsMaxTimestamp(Segment segment) throws IOException {
+        try {
+            return segment.containsMaxTimestamp(segment.sizeBytes());
+        } catch (CorruptLogException indexOrBatches) {
+            return false;
         }
-        if (next != nextBase) {
-            throw new CorruptLogException(
-                    files.log(), size, "ends before offset " + next + ", but the next segment begins at " + nextBase);
+    }
+
+    /** Opens a sealed segment that does not match its indexes. Either may be damaged. */
+    private Segment scanSealed(CachedFile file, SegmentFiles files, Boundary end, Optional<SegmentIndexes> loaded)
+            throws IOException {
+        var rebuild = new IndexRebuild(emptyIndexes(files));
+        SegmentScan scan = scan(file, files, end);
+        while (scan.next()) {
+            rebuild.add(scan);
         }
-        indexes.save(disk, files);
-        rebuiltIndexes.add(files.offsetIndex());
-        rebuiltIndexes.add(files.timeIndex());
-        return indexes;
+        for (Damage damage : rebuild.damage()) {
+            // Index entries store offsets relative to the base offset in 32 bits.
+            if (damage.nextOffset() > durableBelow || damage.nextOffset() - files.baseOffset() > Integer.MAX_VALUE) {
+                throw damage.toException(files.log());
+            }
+        }
+        Segment segment = segmentOf(files, file, end.position(), rebuild, loaded);
+        if (rebuild.damage().isEmpty()) {
+            segment.saveIndexes(disk);
+            rebuiltIndexes.add(files.offsetIndex());
+            rebuiltIndexes.add(files.timeIndex());
+        }
+        return segment;
+    }
+
+    private static SegmentScan scan(CachedFile file, SegmentFiles files, Boundary end) {
+        return new SegmentScan(file, files.log(), new Boundary(0, files.baseOffset()), end, SegmentScan.ANY_EPOCH);
+    }
+
+    /** If batches are damaged, the index files are better than rebuilt indexes, because they still describe these batches. */
+    private static Segment segmentOf(
+            SegmentFiles files, CachedFile file, int size, IndexRebuild rebuild, Optional<SegmentIndexes> loaded) {
+        boolean keepsLoaded = loaded.isPresent() && !rebuild.damage().isEmpty();
+        var segment = new Segment(files, file, keepsLoaded ? loaded.get() : rebuild.indexes(), size);
+        segment.setCondition(keepsLoaded ? SegmentCondition.INTACT.withDamage(rebuild.damage()) : rebuild.condition());
+        return segment;
     }
 
     private SegmentIndexes emptyIndexes(SegmentFiles files) throws IOException {
         return SegmentIndexes.replacing(files, settings.indexIntervalBytes(), disk.list(directory));
     }
 
-    /** The part of a segment that is known to be durable, with its indexes. */
-    private record DurablePrefix(SegmentIndexes indexes, int bytes, long endOffset) {}
-
     private void openLast(SegmentFiles files, Set<String> names) throws IOException {
         CachedFile file = open(files);
+        Segment last;
         try {
             int size = sizeOf(file, files.log());
-            Optional<DurablePrefix> durable = durablePrefix(file, files, size, names);
-            DurablePrefix known =
-                    durable.isPresent() ? durable.get() : new DurablePrefix(emptyIndexes(files), 0, files.baseOffset());
-            writeAgain(file, known.bytes(), size);
-            SegmentIndexes indexes = known.indexes();
-            BatchCursor cursor = new BatchCursor(file, files.log(), known.bytes(), size, BatchCursor.SCAN_WINDOW_BYTES);
-            int validBytes = known.bytes();
-            endOffset = known.endOffset();
-            try {
-                while (cursor.next()) {
-                    requireFollows(cursor, files);
-                    cursor.requireCrc();
-                    indexes.add(cursor.span(), cursor.position());
-                    validBytes = cursor.position() + cursor.header().sizeInBytes();
-                    endOffset = cursor.nextOffset();
-                }
-            } catch (CorruptLogException e) {
-                if (e.isUnreadable()) {
-                    throw e;
-                }
-                requireDurable(files, validBytes, e.reason());
-                tailCut = new TailCut(files.log(), validBytes, size - validBytes, e.reason());
-                file.truncate(validBytes);
-            }
-            requireDurable(files, validBytes, "the file ends here");
-            // After a process was killed, its last writes may still be only in the page cache, so force them to disk.
-            file.force();
-            add(new Segment(files, file, indexes, validBytes));
+            last = durablePrefix(file, files, size, names);
+            endOffset = Math.max(durableBelow, files.baseOffset());
+            writeAgain(file, last.sizeBytes(), size);
+            last = withTail(last, size);
+            add(last);
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;
+        }
+        List<Damage> damage = last.condition().damage();
+        if (!damage.isEmpty() && damage.get(damage.size() - 1).endPosition() == last.sizeBytes() && tailCut == null) {
+            // Only a successor can tell where a segment ends whose last batches are damaged.
+            last.saveIndexes(disk);
+            disk.syncDirectory(directory);
+            segments.add(newSegment(disk, new SegmentFiles(directory, endOffset), settings));
+            file.unpin();
         }
     }
 
@@ -289,63 +318,108 @@ final class LogRecovery {
         file.force();
     }
 
-    /**
-     * Returns the part of the segment that is known to be durable. Empty if the indexes cannot locate the end of that
-     * part; the whole segment is then scanned.
-     */
-    private Optional<DurablePrefix> durablePrefix(CachedFile file, SegmentFiles files, int size, Set<String> names)
-            throws IOException {
-        if (durableBelow <= files.baseOffset()) {
-            return Optional.empty();
-        }
-        Optional<SegmentIndexes> loaded =
-                SegmentIndexes.loadActive(disk, files, size, durableBelow, settings.indexIntervalBytes(), names);
-        if (loaded.isEmpty()) {
-            return Optional.empty();
-        }
-        SegmentIndexes indexes = loaded.get();
+    /** Extends the durable part of the last segment by the valid batches that follow it. */
+    private Segment withTail(Segment durable, int size) throws IOException {
         BatchCursor cursor = new BatchCursor(
-                file, files.log(), indexes.floorPosition(durableBelow - 1), size, BatchCursor.STEP_WINDOW_BYTES);
+                        durable.file(), durable.path(), durable.sizeBytes(), size, BatchCursor.SCAN_WINDOW_BYTES)
+                .expecting(endOffset);
+        int validBytes = durable.sizeBytes();
         try {
-            if (!cursor.nextTo(durableBelow - 1) || cursor.nextOffset() != durableBelow) {
+            while (cursor.next()) {
+                cursor.requireCrc();
+                durable.indexes().add(cursor.span(), cursor.position());
+                validBytes = cursor.endPosition();
+                endOffset = cursor.nextOffset();
+            }
+        } catch (CorruptLogException e) {
+            if (e.isUnreadable()) {
+                throw e;
+            }
+            tailCut = new TailCut(durable.path(), validBytes, size - validBytes, e.reason());
+        }
+        var segment = new Segment(durable.files(), durable.file(), durable.indexes(), validBytes);
+        segment.setCondition(durable.condition());
+        return segment;
+    }
+
+    /** Returns the part of the last segment that is below the checkpoint. It is scanned only if the indexes cannot locate its end. */
+    private Segment durablePrefix(CachedFile file, SegmentFiles files, int size, Set<String> names) throws IOException {
+        if (durableBelow <= files.baseOffset()) {
+            return new Segment(files, file, emptyIndexes(files), 0);
+        }
+        Optional<SegmentIndexes> loaded = load(files, size, names);
+        Optional<Segment> indexed =
+                loaded.isEmpty() ? Optional.empty() : indexedPrefix(file, files, size, loaded.get());
+        if (indexed.isPresent()) {
+            return indexed.get();
+        }
+        var rebuild = new IndexRebuild(emptyIndexes(files));
+        SegmentScan scan = scan(file, files, new Boundary(size, SegmentScan.UNKNOWN_END));
+        Boundary intact = scan.reached();
+        while (intact.offset() < durableBelow && scan.next() && scan.reached().offset() != SegmentScan.UNKNOWN_END) {
+            rebuild.add(scan);
+            intact = scan.reached();
+        }
+        if (intact.offset() < durableBelow) {
+            // No batch follows, so the rest of the file should have the rest of the checkpoint.
+            scan = new SegmentScan(file, files.log(), intact, new Boundary(size, durableBelow), SegmentScan.ANY_EPOCH);
+            while (scan.next()) {
+                rebuild.add(scan);
+            }
+        }
+        requireDurable(files, scan.reached());
+        int bytes = scan.reached().position();
+        Optional<SegmentIndexes> kept = rebuild.damage().isEmpty() ? Optional.empty() : load(files, size, names);
+        if (kept.isPresent()) {
+            int intactFrom = rebuild.damage().get(rebuild.damage().size() - 1).endPosition();
+            truncate(kept.get(), file, files, intactFrom, bytes);
+        }
+        return segmentOf(files, file, bytes, rebuild, kept);
+    }
+
+    private Optional<SegmentIndexes> load(SegmentFiles files, int size, Set<String> names) throws IOException {
+        return SegmentIndexes.loadActive(disk, files, size, durableBelow, settings.indexIntervalBytes(), names);
+    }
+
+    private Optional<Segment> indexedPrefix(CachedFile file, SegmentFiles files, int size, SegmentIndexes indexes)
+            throws IOException {
+        try {
+            int bytes = new Segment(files, file, indexes, size).walk(durableBelow - 1, size, cursor -> {
+                if (!cursor.nextTo(durableBelow - 1) || cursor.nextOffset() != durableBelow) {
+                    return -1;
+                }
+                // No successor confirms the length of this batch.
+                cursor.requireCrc();
+                return cursor.endPosition();
+            });
+            if (bytes < 0) {
                 return Optional.empty();
             }
-            int bytes = cursor.position() + cursor.header().sizeInBytes();
-            indexes.truncateTo(
-                    bytes,
-                    durableBelow,
-                    new TransactionIndex.Source(files.transactionIndex(), disk::open),
-                    from -> new BatchCursor(file, files.log(), from, bytes, BatchCursor.STEP_WINDOW_BYTES));
-            return new Segment(files, file, indexes, bytes).containsMaxTimestamp(bytes)
-                    ? Optional.of(new DurablePrefix(indexes, bytes, durableBelow))
-                    : Optional.empty();
-        } catch (CorruptLogException e) {
-            // The index may be corrupt, so the caller falls back to scanning the whole segment.
+            truncate(indexes, file, files, 0, bytes);
+            var prefix = new Segment(files, file, indexes, bytes);
+            return prefix.containsMaxTimestamp(bytes) ? Optional.of(prefix) : Optional.empty();
+        } catch (CorruptLogException indexOrBatches) {
             return Optional.empty();
         }
     }
 
-    /**
-     * Throws if the log ends below the checkpoint. Checkpointed data was forced to disk, so its loss is corruption
-     * rather than a torn write.
-     */
-    private void requireDurable(SegmentFiles files, int validBytes, String reason) throws CorruptLogException {
-        if (endOffset < durableBelow) {
-            throw new CorruptLogException(
-                    files.log(),
-                    validBytes,
-                    reason + "; the log reaches to offset " + endOffset + ", but had been durable up to "
-                            + durableBelow);
-        }
+    private void truncate(SegmentIndexes indexes, CachedFile file, SegmentFiles files, int intactFrom, int bytes)
+            throws IOException {
+        indexes.truncateTo(
+                bytes,
+                durableBelow,
+                new TransactionIndex.Source(files.transactionIndex(), disk::open),
+                from -> new BatchCursor(
+                        file, files.log(), Math.max(from, intactFrom), bytes, BatchCursor.STEP_WINDOW_BYTES));
     }
 
-    private void requireFollows(BatchCursor cursor, SegmentFiles files) throws CorruptLogException {
-        if (cursor.header().baseOffset() != endOffset) {
+    /** Throws unless the checkpoint's offset is where a batch ends, and one segment can have all offsets below it. */
+    private void requireDurable(SegmentFiles files, Boundary end) throws CorruptLogException {
+        if (end.offset() != durableBelow || durableBelow - files.baseOffset() > Integer.MAX_VALUE) {
             throw new CorruptLogException(
                     files.log(),
-                    cursor.position(),
-                    "a batch with base offset " + cursor.header().baseOffset() + " was found where offset " + endOffset
-                            + " is expected");
+                    end.position(),
+                    "the log reaches to offset " + end.offset() + " here, but had been durable up to " + durableBelow);
         }
     }
 

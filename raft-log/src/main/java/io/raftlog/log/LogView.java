@@ -109,6 +109,21 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
         return index + 1 < segments.size() ? segments.get(index + 1).baseOffset() : endOffset;
     }
 
+    /** Where the valid part of one of these segments ends. */
+    SegmentScan.Boundary endOf(Segment segment) {
+        return new SegmentScan.Boundary(limitOf(segment), nextOffsetOf(indexOf(segment.baseOffset())));
+    }
+
+    /** The first segment whose index may lack a transaction that has aborted records in a range of offsets. */
+    Optional<Segment> undecidedFor(long from, long to) {
+        for (int i = indexOf(from); i < segments.size(); i++) {
+            if (segments.get(i).condition().isUndecided(from, to)) {
+                return Optional.of(segments.get(i));
+            }
+        }
+        return Optional.empty();
+    }
+
     /** Whether the view contains all these segments, contiguous and sealed. */
     boolean containsSealed(List<Segment> sealed) {
         int first = segments.indexOf(sealed.get(0));

@@ -78,6 +78,11 @@ final class OffsetIndex {
         return low == 0 ? 0 : entries[2 * low - 1];
     }
 
+    /** Whether there is an entry for a batch with this last offset and position. */
+    boolean contains(long lastOffset, int position) {
+        return floorPosition(lastOffset) == position && floorPosition(lastOffset - 1) < position;
+    }
+
     /** Returns the position of the last indexed batch that begins before {@code position}, or 0 if there is none. */
     int lastPositionBefore(int position) {
         int low = 0;

@@ -9,6 +9,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
 /**
@@ -25,10 +27,14 @@ public final class PartitionLog implements Closeable {
     private final RecoveryReport recovery;
     private final LogReader reader;
     private final LogAccess access;
+    private final LogInspection inspection;
 
     private volatile LogSettings settings;
     private volatile LogView view;
     private volatile long durableEndOffset;
+
+    /** The bytes after the last batch that the active segment's file still has; see {@link #readTornTail}. Used only by the writer. */
+    private long tornBytes;
 
     private PartitionLog(Disk disk, Path directory, LogSettings settings, LogView view, RecoveryReport recovery) {
         this.disk = disk;
@@ -38,7 +44,9 @@ public final class PartitionLog implements Closeable {
         this.durableEndOffset = view.endOffset();
         this.recovery = recovery;
         this.access = new LogAccess(directory);
-        this.reader = new LogReader(disk, directory, () -> this.view, access::isClosed);
+        this.inspection = new LogInspection(this, view);
+        this.reader = new LogReader(disk, directory, () -> this.view, access::isClosed, inspection);
+        this.tornBytes = recovery.tailCut().map(RecoveryReport.TailCut::bytes).orElse(0L);
     }
 
     /** Opens the log in a directory of the local file system; creates it if absent. */
@@ -53,22 +61,42 @@ public final class PartitionLog implements Closeable {
      * @throws CorruptLogException if sealed segments are damaged or not contiguous, or the first one is missing
      */
     public static PartitionLog open(Path directory, LogSettings settings, Disk disk) throws IOException {
-        return open(directory, settings, disk, CheckpointedExtent.NONE);
+        PartitionLog log = open(directory, settings, disk, CheckpointedExtent.NONE);
+        log.access.write(log::cutTornTail);
+        return log;
     }
 
     /**
      * Like {@link #open(Path, LogSettings, Disk)}, but skips the CRC check of batches that are durable according to a
-     * checkpoint.
+     * checkpoint. Damage among them does not prevent the opening; see {@link #inspection}. A torn tail stays in the file until the next
+     * append or roll, because only the Raft log can tell whether it has committed batches.
      *
-     * @throws CorruptLogException also if anything below the checkpoint's end is missing
+     * @throws CorruptLogException if no segment is left, or a sealed one is damaged after the checkpoint
      */
     public static PartitionLog open(Path directory, LogSettings settings, Disk disk, CheckpointedExtent known)
             throws IOException {
+        return open(directory, settings, disk, known, () -> true).orElseThrow();
+    }
+
+    /**
+     * Like {@link #open(Path, LogSettings, Disk, CheckpointedExtent)}, for a log without indexes, all of which must be read.
+     *
+     * @param wanted polled between segments
+     * @return empty if {@code wanted} has returned false
+     */
+    public static Optional<PartitionLog> open(
+            Path directory, LogSettings settings, Disk disk, CheckpointedExtent known, BooleanSupplier wanted)
+            throws IOException {
         LogRecovery recovery = new LogRecovery(disk, directory, settings, known);
-        LogView view = recovery.recover();
+        LogView view;
+        try {
+            view = recovery.recover(wanted);
+        } catch (CancellationException unwanted) {
+            return Optional.empty();
+        }
         var log = new PartitionLog(disk, directory, settings, view, recovery.report());
         settings.indexes().add(log);
-        return log;
+        return Optional.of(log);
     }
 
     public Path directory() {
@@ -78,6 +106,11 @@ public final class PartitionLog implements Closeable {
     /** Returns the repairs that were made when the log was opened. */
     public RecoveryReport recovery() {
         return recovery;
+    }
+
+    /** The damage of this log. */
+    public LogInspection inspection() {
+        return inspection;
     }
 
     /** Base offset of the first segment. */
@@ -143,12 +176,79 @@ public final class PartitionLog implements Closeable {
             return;
         }
         access.write(() -> {
+            cutTornTail();
             if (!fitsActive(run)) {
                 access.force(this::rollActive);
             }
-            view.active().append(run.spans(), run.bytes());
-            publish(current -> current.appended(run.sizeBytes(), run.endOffset()));
+            appendToActive(run);
         });
+    }
+
+    private void appendToActive(BatchRun run) throws IOException {
+        view.active().append(run.spans(), run.bytes());
+        publish(current -> current.appended(run.sizeBytes(), run.endOffset()));
+    }
+
+    /**
+     * Returns the first bytes of the torn tail, unchecked; empty if it is shorter. The tail is what follows the first invalid batch after
+     * the checkpoint. If that was damaged after it was written, intact batches follow it. Called by the writer.
+     */
+    public Optional<ByteBuffer> readTornTail(int length) throws IOException {
+        if (length > tornBytes) {
+            return Optional.empty();
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(length);
+        view.active().readBytes(bytes, view.activeBytes());
+        return Optional.of(bytes.flip());
+    }
+
+    /**
+     * Like {@link #append}, but overwrites only the start of the torn tail, and keeps the rest.
+     *
+     * @param damage why the bytes are not the batches that the spans describe; empty if they are
+     */
+    public void restore(List<BatchSpan> spans, ByteBuffer bytes, Optional<String> damage) throws IOException {
+        if (tornBytes == 0) {
+            append(spans, List.of(bytes));
+            return;
+        }
+        LogView before = view;
+        BatchRun run = BatchRun.following(before.endOffset(), spans, List.of(bytes));
+        access.write(() -> {
+            appendToActive(run);
+            tornBytes = Math.max(0, tornBytes - run.sizeBytes());
+            damage.ifPresent(reason -> inspection.add(
+                    before.active(),
+                    new Damage(
+                            before.activeBytes(),
+                            view.activeBytes(),
+                            before.endOffset(),
+                            run.endOffset(),
+                            spans.size() == 1,
+                            reason)));
+        });
+    }
+
+    private void cutTornTail() throws IOException {
+        if (tornBytes > 0) {
+            access.force(() -> {
+                view.active().file().truncate(view.activeBytes());
+                view.active().force();
+            });
+            tornBytes = 0;
+        }
+    }
+
+    /** Records what a check of a view has found. Returns false, and does nothing, if the log was truncated since. */
+    boolean setConditionUnlessTruncated(LogView checked, Segment segment, SegmentCondition found) throws IOException {
+        boolean[] set = new boolean[1];
+        access.withoutWrites(() -> {
+            set[0] = view.truncations() == checked.truncations();
+            if (set[0]) {
+                segment.setCondition(found);
+            }
+        });
+        return set[0];
     }
 
     /** Whether these batches may go to the active segment. An empty segment takes batches of any size. */
@@ -182,6 +282,7 @@ public final class PartitionLog implements Closeable {
     public void roll() throws IOException {
         access.write(() -> {
             if (view.activeBytes() > 0) {
+                cutTornTail();
                 access.force(this::rollActive);
             }
         });
@@ -261,6 +362,7 @@ public final class PartitionLog implements Closeable {
             }
             deleteIndexes(last.files());
             last.truncateTo(position, offset);
+            tornBytes = 0;
             durableEndOffset = offset;
         }));
     }

@@ -1,7 +1,5 @@
 package io.raftlog.log;
 
-import io.raftlog.log.disk.CorruptLogException;
-import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.RecordBatch;
 import java.io.Closeable;
@@ -11,7 +9,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,14 +81,17 @@ public final class PinnedLog implements Closeable {
 
     /**
      * Returns the batches from an offset on, as the files of a log that begins there. The result takes the place of this object,
-     * which must then be neither used nor closed. It cannot be {@linkplain #verify verified}.
+     * which must then be neither used nor closed.
      *
      * @param offset from the start offset to the pinned end, both inclusive
-     * @return empty if the offset lies inside a batch with records
+     * @return empty if the offset lies inside a batch with records, or its segment is damaged
      */
     public Optional<PinnedLog> tailFrom(long offset) throws IOException {
         int first = partOf(offset);
         int size = parts.get(first).sizeBytes();
+        if (!segments.get(first).condition().isIntact()) {
+            return Optional.empty();
+        }
         BatchCursor cursor = segments.get(first).scanFrom(offset, size);
         int position = cursor.nextTo(offset) ? cursor.position() : size;
         ByteBuffer shortened = ByteBuffer.allocate(0);
@@ -114,7 +114,10 @@ public final class PinnedLog implements Closeable {
         return parts;
     }
 
-    /** Fills {@code target} from one segment file. {@code part} is the file's index in {@link #parts}. */
+    /**
+     * Fills {@code target} from one segment file. {@code part} is the file's index in {@link #parts}. The bytes are not checked, and
+     * bad sectors read as garbage, so the reader finds the same damage as this log has.
+     */
     public void read(int part, ByteBuffer target, long position) throws IOException {
         Segment segment = segments.get(part);
         if (position + target.remaining() > parts.get(part).sizeBytes()) {
@@ -123,42 +126,9 @@ public final class PinnedLog implements Closeable {
         }
         int start = target.position();
         int replaced = part == 0 ? (int) Math.min(firstBytes.remaining() - position, target.remaining()) : 0;
-        segment.readBytes(target, part == 0 ? skippedBytes + position : position);
+        new SalvagingReader(segment.file()).read(target, part == 0 ? skippedBytes + position : position);
         if (replaced > 0) {
             target.put(start, firstBytes, (int) position, replaced);
-        }
-    }
-
-    /**
-     * Scans the pinned log. Checks each batch against its CRC, and the indexes of times and aborted transactions
-     * against the batches.
-     *
-     * @param epochAt the leader epoch of the record at an offset, which the CRC does not cover; {@link
-     *     RecordBatch#NO_LEADER_EPOCH} if unknown
-     * @param throttle called before each batch is read; the scan ends once it returns false
-     * @return whether the scan completed
-     * @throws CorruptLogException if a batch or an index is damaged
-     */
-    public boolean verify(LongToIntFunction epochAt, IoThrottle throttle) throws IOException {
-        return verifyFrom(0, epochAt, throttle);
-    }
-
-    /** Like {@link #verify}, for only the last segment with batches. */
-    public boolean verifyLastSegment(LongToIntFunction epochAt, IoThrottle throttle) throws IOException {
-        int last = parts.size() - 1;
-        return verifyFrom(last > 0 && parts.get(last).sizeBytes() == 0 ? last - 1 : last, epochAt, throttle);
-    }
-
-    /** Like {@link #verify}, for only the leader epoch of one record. Does nothing if the log begins after it. */
-    public void verifyEpochAt(long offset, LongToIntFunction epochAt) throws IOException {
-        int part = partOf(offset);
-        if (part >= 0) {
-            segments.get(part).walk(offset, parts.get(part).sizeBytes(), cursor -> {
-                if (cursor.nextTo(offset)) {
-                    cursor.requireEpoch(epochAt);
-                }
-                return cursor;
-            });
         }
     }
 
@@ -168,16 +138,6 @@ public final class PinnedLog implements Closeable {
                         .filter(segment -> segment.baseOffset() <= offset)
                         .count()
                 - 1;
-    }
-
-    private boolean verifyFrom(int first, LongToIntFunction epochAt, IoThrottle throttle) throws IOException {
-        for (int i = first; i < segments.size(); i++) {
-            if (parts.get(i).sizeBytes() > 0
-                    && !segments.get(i).verify(parts.get(i).sizeBytes(), epochAt, throttle)) {
-                return false;
-            }
-        }
-        return true;
     }
 
     @Override

@@ -16,10 +16,10 @@ import java.util.Optional;
  */
 public record RecoveryReport(Optional<TailCut> tailCut, List<Path> rebuiltIndexes, List<Path> removedFiles) {
     /**
-     * Describes the truncation of a torn or corrupt tail of the last segment.
+     * Describes the torn or corrupt tail of the last segment.
      *
-     * @param position the length of the file after the truncation
-     * @param bytes the number of bytes that were removed
+     * @param position the length of the file without the tail
+     * @param bytes the number of bytes in the tail
      */
     public record TailCut(Path file, long position, long bytes, String reason) {}
 

@@ -27,7 +27,8 @@ public final class RemovedTombstones {
         return Math.min(read(log.disk(), log.directory()), log.endOffset());
     }
 
-    private static long read(Disk disk, Path directory) throws IOException {
+    /** Like {@link #endOffset}, for a log that need not be open. The maximum if the offset is unknown. */
+    static long read(Disk disk, Path directory) throws IOException {
         try {
             return new ChecksummedFile(disk, directory.resolve(NAME), MAGIC, VERSION)
                     .read()

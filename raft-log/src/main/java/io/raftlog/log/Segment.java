@@ -1,11 +1,11 @@
 package io.raftlog.log;
 
+import io.raftlog.log.SegmentScan.Boundary;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.FileCache.CachedFile;
-import io.raftlog.log.disk.FileCache.FileGoneException;
-import io.raftlog.log.disk.IoThrottle;
+import io.raftlog.record.BatchHeader;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongToIntFunction;
 
 /**
  * One log file with its indexes.
@@ -32,6 +31,8 @@ public final class Segment {
     private volatile int sizeBytes;
     /** The cached result of {@link #firstTimeMs}; {@link #UNKNOWN} until it is first computed. */
     private volatile long firstTimestamp = UNKNOWN;
+
+    private volatile SegmentCondition condition = SegmentCondition.INTACT;
 
     // Reference count: one for the log and one for each reader.
     private final AtomicInteger refCount = new AtomicInteger(1);
@@ -62,6 +63,30 @@ public final class Segment {
 
     SegmentIndexes indexes() {
         return indexes;
+    }
+
+    SegmentCondition condition() {
+        return condition;
+    }
+
+    void setCondition(SegmentCondition found) {
+        condition = found;
+    }
+
+    /** The first thing that is known to be wrong. */
+    Optional<CorruptLogException> problem() {
+        SegmentCondition now = condition;
+        return now.damage().stream()
+                .findFirst()
+                .map(damage -> damage.toException(path()))
+                .or(() -> now.indexProblem().map(reason -> new CorruptLogException(path(), 0, reason)));
+    }
+
+    /** Whether a read has failed because of something that is known to be wrong. */
+    boolean isKnown(CorruptLogException failure) {
+        return failure.file().equals(path())
+                ? condition.damage().stream().anyMatch(damage -> damage.position() == failure.position())
+                : condition.indexProblem().isPresent();
     }
 
     /** Total size of the segment's batches. */
@@ -122,7 +147,9 @@ public final class Segment {
 
     /** Writes the index files. They become durable with the next sync of the directory. */
     void saveIndexes(Disk disk) throws IOException {
-        indexes.save(disk, files);
+        if (condition.indexProblem().isEmpty()) {
+            indexes.save(disk, files);
+        }
     }
 
     /** Forces the log file and writes the index files, which become durable with the next sync of the directory. */
@@ -139,11 +166,11 @@ public final class Segment {
         file.pin();
         file.truncate(position);
         file.force();
-        indexes.truncateTo(
-                position,
-                offset,
-                transactionFile(),
-                from -> new BatchCursor(file, path(), from, position, BatchCursor.STEP_WINDOW_BYTES));
+        condition = condition.withDamage(condition.damage().stream()
+                .filter(damage -> damage.nextOffset() <= offset)
+                .toList());
+        int intactFrom = condition.lastBefore(offset).map(Damage::endPosition).orElse(0);
+        indexes.truncateTo(position, offset, transactionFile(), from -> cursor(Math.max(from, intactFrom), position));
         sizeBytes = position;
         firstTimestamp = UNKNOWN;
     }
@@ -155,7 +182,9 @@ public final class Segment {
      * offset.
      */
     void saveIndexesBelow(long offset, Disk disk) throws IOException {
-        indexes.saveBelow(offset, disk, files);
+        if (condition.indexProblem().isEmpty()) {
+            indexes.saveBelow(offset, disk, files);
+        }
     }
 
     // The following methods are called by the threads that read the log.
@@ -174,11 +203,19 @@ public final class Segment {
      * segment's end offset, and -1 if it lies inside a batch.
      */
     int boundary(long offset, int limit) throws IOException {
+        Optional<Damage> next = condition.firstFrom(offset);
+        if (next.isPresent() && next.get().baseOffset() == offset) {
+            return next.get().position();
+        }
         return walk(offset, limit, cursor -> boundary(cursor, offset, limit));
     }
 
     private static int boundary(BatchCursor cursor, long offset, int limit) throws IOException {
-        while (cursor.next()) {
+        // The batch at the offset is not read if its predecessor shows where it begins. It may be damaged.
+        while (cursor.nextOffset() != offset) {
+            if (!cursor.next()) {
+                return limit;
+            }
             if (cursor.header().baseOffset() == offset) {
                 return cursor.position();
             }
@@ -186,80 +223,66 @@ public final class Segment {
                 return -1;
             }
         }
-        return limit;
+        return cursor.endPosition();
     }
 
     /**
-     * Returns the base offset of the batch at a byte position. If the position equals {@code limit}, there is no batch
-     * to read, and the offset {@code end} is returned instead.
-     */
-    long offsetAt(int position, int limit, long end) throws IOException {
-        BatchCursor cursor = cursor(position, limit);
-        return cursor.next() ? cursor.header().baseOffset() : end;
-    }
-
-    /**
-     * A byte range of a segment; empty if {@code length} is 0.
+     * A range of whole batches, which are not checked against their CRCs yet.
      *
-     * @param gapEnd if the first batch has no records, the offset after it; otherwise -1
+     * @param gapEnd the offset after the first batch if that has no records; otherwise -1
      */
-    record Range(Segment segment, int position, int length, long gapEnd) {}
+    record Range(Segment segment, Boundary start, Boundary end, long gapEnd) {
+
+        int length() {
+            return end.position() - start.position();
+        }
+    }
 
     /**
      * Finds a range of whole batches, starting with the batch that contains {@code offset}. The range is empty if that
-     * batch reaches beyond {@code endOffset}. Only batch headers are read, and the index skips most of them.
+     * batch reaches beyond {@code endOffset}, and ends before known damage. Only batch headers are read, and the index skips most of them.
      */
     Range find(long offset, long endOffset, int maxBytes, int limit) throws IOException {
-        return walk(offset, limit, first -> {
-            if (!first.nextTo(offset) || first.nextOffset() > endOffset) {
-                return new Range(this, 0, 0, -1);
+        int intactLimit = Math.min(
+                limit, condition.firstFrom(offset).map(Damage::position).orElse(limit));
+        return walk(offset, intactLimit, first -> {
+            if (!first.nextTo(offset)) {
+                throw new CorruptLogException(path(), intactLimit, "ends before offset " + offset);
             }
-            int from = first.position();
-            int maxEnd = (int) Math.min(limit, (long) from + maxBytes);
+            var start = new Boundary(first.position(), first.header().baseOffset());
+            if (first.nextOffset() > endOffset) {
+                // Unless the header is damaged, the batch becomes readable later.
+                first.requireCrc();
+                return new Range(this, start, start, -1);
+            }
+            int maxEnd = (int) Math.min(intactLimit, (long) start.position() + maxBytes);
             long gapEnd = first.header().sizeInBytes() == RecordBatch.HEADER_BYTES ? first.nextOffset() : -1;
-            return new Range(this, from, lastEnd(first, endOffset, maxEnd, limit) - from, gapEnd);
+            return new Range(this, start, lastEnd(first, endOffset, maxEnd, intactLimit), gapEnd);
         });
     }
 
     /**
-     * The end position of the last batch that exceeds neither the offset {@code endOffset} nor the file position
-     * {@code maxEnd}. The batch that {@code first} points to is always included.
+     * The end of the last batch that exceeds neither the offset {@code endOffset} nor the file position {@code maxEnd}. The batch that
+     * {@code first} points to is always included. Stops before a damaged header: the next read begins there and reports it.
      */
-    private int lastEnd(BatchCursor first, long endOffset, int maxEnd, int limit) throws IOException {
-        int firstEnd = first.position() + first.header().sizeInBytes();
+    private Boundary lastEnd(BatchCursor first, long endOffset, int maxEnd, int limit) throws IOException {
         int near = indexes.floorPosition(endOffset, maxEnd);
-        if (near > firstEnd) {
-            BatchCursor cursor = cursor(near, limit);
-            // Index files of 0.9.0 had no checksum, so check the batch at the indexed position before relying on it.
-            try {
-                if (cursor.beginsBy(endOffset)) {
-                    return lastEnd(cursor, near, endOffset, maxEnd);
-                }
-            } catch (CorruptLogException e) {
-                // The index may be wrong, so walk from the first batch.
-            }
-        }
-        return lastEnd(first, firstEnd, endOffset, maxEnd);
-    }
-
-    /**
-     * Advances to the last batch that exceeds neither {@code endOffset} nor {@code maxEnd}, and returns its end
-     * position. Stops before a damaged batch: the next read begins there and reports the damage.
-     */
-    private static int lastEnd(BatchCursor cursor, int from, long endOffset, int maxEnd) throws IOException {
-        int end = from;
+        BatchCursor cursor =
+                near > first.endPosition() ? indexedCursor(near, limit).orElse(first) : first;
+        int position = cursor.endPosition();
+        long offset = cursor.nextOffset();
         try {
-            while (end < maxEnd && cursor.next() && cursor.nextOffset() <= endOffset) {
-                int next = cursor.position() + cursor.header().sizeInBytes();
-                if (next > maxEnd) {
-                    break;
-                }
-                end = next;
+            while (position < maxEnd
+                    && cursor.next()
+                    && cursor.nextOffset() <= endOffset
+                    && cursor.endPosition() <= maxEnd) {
+                position = cursor.endPosition();
+                offset = cursor.nextOffset();
             }
         } catch (CorruptLogException e) {
-            return end;
+            return new Boundary(position, offset);
         }
-        return end;
+        return new Boundary(position, offset);
     }
 
     ByteBuffer readExactly(long baseOffset, int length, int limit) throws IOException {
@@ -280,10 +303,6 @@ public final class Segment {
         ByteBuffer bytes = ByteBuffer.allocate(length);
         readBytes(bytes, position);
         return bytes.flip();
-    }
-
-    void prefetch(long position, long count) throws IOException {
-        file.prefetch(position, count);
     }
 
     long transferTo(WritableByteChannel target, long position, long count) throws IOException {
@@ -312,9 +331,7 @@ public final class Segment {
      */
     long firstTimeMs(Disk disk, int limit) throws IOException {
         if (firstTimestamp == UNKNOWN && limit > 0) {
-            BatchCursor cursor = new BatchCursor(file, path(), 0, limit, BatchCursor.STEP_WINDOW_BYTES);
-            cursor.next();
-            long largest = cursor.header().maxTimestamp();
+            long largest = condition.isIntact() ? cursor(0, limit).peek().maxTimestamp() : maxTimestamp();
             firstTimestamp = largest >= 0 ? largest : disk.lastModifiedMs(path());
         }
         return limit == 0 ? TimeIndex.NO_TIMESTAMP : firstTimestamp;
@@ -323,56 +340,19 @@ public final class Segment {
     /**
      * Returns a cursor for a sequential scan. It starts at or before the batch with {@code offset}, and ends at the
      * file position {@code limit}.
+     *
+     * @throws CorruptLogException if the scan would meet known damage
      */
     public BatchCursor scanFrom(long offset, int limit) throws IOException {
-        int from = walk(offset, limit, BatchCursor::position);
-        return new BatchCursor(file, path(), from, limit, BatchCursor.SCAN_WINDOW_BYTES);
-    }
-
-    /** See {@link PinnedLog#verify}. The segment must have at least one batch below {@code limit}. */
-    boolean verify(int limit, LongToIntFunction epochAt, IoThrottle throttle) throws IOException {
-        try (TransactionIndex.Cursor indexed = abortedFrom(0)) {
-            return verify(scanFrom(baseOffset(), limit), indexed, epochAt, throttle);
-        } catch (FileGoneException deleted) {
-            return true;
+        Optional<Damage> ahead = condition.firstFrom(offset);
+        if (ahead.isPresent()) {
+            throw ahead.get().toException(path());
         }
-    }
-
-    private boolean verify(
-            BatchCursor cursor, TransactionIndex.Cursor indexed, LongToIntFunction epochAt, IoThrottle throttle)
-            throws IOException {
-        long indexPosition = 0;
-        while (cursor.next()) {
-            if (!throttle.acquire(cursor.header().sizeInBytes())) {
-                return false;
-            }
-            cursor.requireCrc();
-            cursor.requireEpoch(epochAt);
-            if (cursor.header().maxTimestamp() > maxTimestamp()) {
-                throw damagedIndex(files.timeIndex(), 0, "timestamps");
-            }
-            AbortedTransaction aborted = cursor.span().aborted();
-            if (aborted != null) {
-                if (!aborted.equals(indexed.next())) {
-                    throw damagedIndex(files.transactionIndex(), indexPosition, "markers");
-                }
-                indexPosition += TransactionIndex.ENTRY_BYTES;
-            }
-        }
-        AbortedTransaction extra = indexed.next();
-        if (extra != null && extra.lastOffset() < cursor.nextOffset()) {
-            throw damagedIndex(files.transactionIndex(), indexPosition, "markers");
-        }
-        return true;
-    }
-
-    private CorruptLogException damagedIndex(Path index, long position, String content) {
-        return new CorruptLogException(
-                index,
-                position,
-                "does not match the " + content
-                        + " in the log file; if no other replica is left, stop the node and delete "
-                        + files.offsetIndex().getFileName());
+        return walk(
+                offset,
+                limit,
+                start -> new BatchCursor(file, path(), start.endPosition(), limit, BatchCursor.SCAN_WINDOW_BYTES)
+                        .expecting(start.nextOffset()));
     }
 
     /** Computes a result from the batches that a cursor yields. The cursor starts at a batch boundary. */
@@ -381,22 +361,41 @@ public final class Segment {
     }
 
     /**
-     * Runs {@code walk} on a cursor at or shortly before the batch that contains {@code offset}. Index files of 0.9.0
-     * had no checksum: if the index does not point to a valid batch, the cursor starts at the segment's first batch.
+     * Runs {@code walk} on a cursor at or shortly before the batch that contains {@code offset}, and after any known damage before it.
+     *
+     * @throws CorruptLogException if that batch is known to be damaged
      */
     <T> T walk(long offset, int limit, Walk<T> walk) throws IOException {
-        int from = Math.min(indexes.floorPosition(offset), limit);
-        if (from > 0) {
-            BatchCursor cursor = cursor(from, limit);
-            try {
-                if (from == limit || cursor.beginsBy(offset)) {
-                    return walk.on(cursor);
-                }
-            } catch (CorruptLogException e) {
-                // The index may be wrong, so scan from the first batch.
-            }
+        SegmentCondition now = condition;
+        Optional<Damage> damaged = now.firstFrom(offset).filter(damage -> damage.contains(offset));
+        if (damaged.isPresent()) {
+            throw damaged.get().toException(path());
         }
-        return walk.on(cursor(0, limit));
+        Optional<Damage> passed = now.lastBefore(offset);
+        int intactFrom = Math.min(limit, passed.map(Damage::endPosition).orElse(0));
+        int indexed = indexes.floorPosition(offset, limit);
+        Optional<BatchCursor> near = indexed > intactFrom ? indexedCursor(indexed, limit) : Optional.empty();
+        return walk.on(
+                near.isPresent()
+                        ? near.get()
+                        : cursor(intactFrom, limit)
+                                .expecting(passed.map(Damage::nextOffset).orElse(baseOffset())));
+    }
+
+    /**
+     * A cursor before the batch at an indexed position; empty unless the batch's offsets are those of the index entry. They confirm each
+     * other, because no CRC covers a base offset.
+     */
+    private Optional<BatchCursor> indexedCursor(int position, int limit) throws IOException {
+        BatchCursor cursor = cursor(position, limit);
+        try {
+            BatchHeader header = cursor.peek();
+            return indexes.contains(header.nextOffset() - 1, position)
+                    ? Optional.of(cursor.expecting(header.baseOffset()))
+                    : Optional.empty();
+        } catch (CorruptLogException eitherIsDamaged) {
+            return Optional.empty();
+        }
     }
 
     private BatchCursor cursor(int from, int limit) {
@@ -409,7 +408,7 @@ public final class Segment {
      */
     <T> T walkFromTime(long timestamp, long fromOffset, int limit, Walk<T> walk) throws IOException {
         Optional<TimeIndex.Entry> older = indexes.lastOlderThan(timestamp);
-        boolean skip = older.isPresent() && matchesLog(older.get(), limit);
+        boolean skip = older.isPresent() && (!condition.isIntact() || matchesLog(older.get(), limit));
         return walk(skip ? Math.max(fromOffset, older.get().offset() + 1) : fromOffset, limit, walk);
     }
 

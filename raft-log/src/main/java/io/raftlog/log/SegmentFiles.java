@@ -52,6 +52,11 @@ public record SegmentFiles(Path directory, long baseOffset) {
         return named(".checksum");
     }
 
+    /** Whether this is the segment's log file or one of its indexes. */
+    boolean includes(Path file) {
+        return file.toString().startsWith(named(".").toString());
+    }
+
     private Path named(String suffix) {
         return directory.resolve(String.format("%020d", baseOffset) + suffix);
     }

@@ -161,8 +161,6 @@ public final class SegmentIndexes {
         CHECKSUM,
         /** What no checksum covers agrees with the log file. */
         COMPARED,
-        /** A damaged batch has prevented the comparison. It would prevent a rebuild too. */
-        DAMAGED_LOG,
         MISMATCH
     }
 
@@ -185,8 +183,8 @@ public final class SegmentIndexes {
                     ? comparison.matchesBatches(covered, below)
                     : comparison.matchesMarkers();
             return matches ? Evidence.COMPARED : Evidence.MISMATCH;
-        } catch (CorruptLogException e) {
-            return e.file().equals(files.log()) ? Evidence.DAMAGED_LOG : Evidence.MISMATCH;
+        } catch (CorruptLogException indexOrBatches) {
+            return Evidence.MISMATCH;
         }
     }
 
@@ -267,6 +265,11 @@ public final class SegmentIndexes {
      */
     int floorPosition(long endOffset, int endPosition) {
         return Math.min(offsets.floorPosition(endOffset), offsets.lastPositionBefore(endPosition));
+    }
+
+    /** See {@link OffsetIndex#contains}. */
+    boolean contains(long lastOffset, int position) {
+        return offsets.contains(lastOffset, position);
     }
 
     /** The heap bytes used by the offset index and the time index. */

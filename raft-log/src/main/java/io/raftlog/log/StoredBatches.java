@@ -9,6 +9,8 @@ import java.nio.channels.WritableByteChannel;
  * Whole record batches, usually backed by a segment file. The bytes never change, and stay readable until this object
  * is closed, even if the file is deleted or replaced.
  *
+ * <p>The first access checks all batches against their CRCs, and throws {@link io.raftlog.log.disk.CorruptLogException} if one is damaged.
+ *
  * <p>Thread-safe.
  */
 public interface StoredBatches extends Closeable {
@@ -27,7 +29,7 @@ public interface StoredBatches extends Closeable {
     /** Copies {@code target.remaining()} bytes, from position {@code from} on, into {@code target}. */
     void read(ByteBuffer target, int from) throws IOException;
 
-    /** Loads the bytes into the page cache, so that {@link #transferTo} does not wait for the disk. */
+    /** Checks the bytes and thereby loads them into the page cache, so that {@link #transferTo} does not wait for the disk. */
     void prefetch() throws IOException;
 
     /**

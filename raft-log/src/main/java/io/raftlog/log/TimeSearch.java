@@ -58,6 +58,7 @@ record TimeSearch(long timestampMs, long fromOffset, long endOffset) {
                     || cursor.nextOffset() > endOffset) {
                 return new PartialBatch(fromOffset, Optional.empty());
             }
+            cursor.requireCrc();
             FoundOffset largest = null;
             try (RecordScanner record = RecordScanner.withoutKeys(cursor.batch())) {
                 while (record.next()) {
@@ -91,6 +92,7 @@ record TimeSearch(long timestampMs, long fromOffset, long endOffset) {
     }
 
     private Optional<FoundOffset> in(BatchCursor cursor, Segment segment) throws IOException {
+        cursor.requireCrc();
         try (RecordScanner record = RecordScanner.withoutKeys(cursor.batch())) {
             while (record.next()) {
                 long timestamp = Math.max(RecordBatch.NO_TIMESTAMP, record.timestamp());

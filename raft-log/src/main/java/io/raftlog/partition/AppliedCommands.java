@@ -2,10 +2,10 @@ package io.raftlog.partition;
 
 import io.raftlog.partition.queue.PartitionQueues;
 import io.raftlog.raft.EntryPosition;
+import io.raftlog.record.RecordBatch;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,9 +83,11 @@ final class AppliedCommands {
         return state.epochAt(offset, leaderEpoch);
     }
 
-    /** The leader epoch of each record that is applied now; see {@link EpochStart#byOffset}. */
-    synchronized LongToIntFunction epochsByOffset() {
-        return EpochStart.byOffset(state.epochs());
+    /** The leader epoch of an applied record; {@link RecordBatch#NO_LEADER_EPOCH} if it is deleted or not applied yet. */
+    synchronized int epochOf(long offset) {
+        return offset < logStartOffset
+                ? RecordBatch.NO_LEADER_EPOCH
+                : state.epochAt(offset, RecordBatch.NO_LEADER_EPOCH);
     }
 
     synchronized PartitionState speculativeCopy(InFlightProducers producers) {

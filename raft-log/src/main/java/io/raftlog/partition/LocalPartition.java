@@ -62,8 +62,6 @@ public interface LocalPartition {
         return Optional.empty();
     }
 
-    default void reportDamage(String reason) {}
-
     default Set<Integer> inSyncFollowers() {
         return Set.of();
     }

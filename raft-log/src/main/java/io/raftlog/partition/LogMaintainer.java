@@ -1,5 +1,6 @@
 package io.raftlog.partition;
 
+import com.google.common.collect.Range;
 import io.raftlog.log.CompactionPolicy;
 import io.raftlog.log.CompactionProgress;
 import io.raftlog.log.LogPolicy;
@@ -7,6 +8,7 @@ import io.raftlog.log.PartitionLog;
 import io.raftlog.log.SegmentInfo;
 import io.raftlog.log.compaction.CleaningResult;
 import io.raftlog.log.compaction.LogCleaner;
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
 import io.raftlog.raft.RaftGroupHandle;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +70,9 @@ public final class LogMaintainer {
     private final LongSupplier firstReplicatedOffset;
     private final ProducerExpiration producerExpiration = new ProducerExpiration();
     private CompletableFuture<?> expiring = CompletableFuture.completedFuture(null);
+    /** Held while compaction or a repair rewrites segments. */
+    private final ReentrantLock rewriteLock = new ReentrantLock();
+
     private volatile @Nullable LogPolicy policy;
     private volatile int segmentLimit = Integer.MAX_VALUE;
     /** The cached compaction progress; null until it is first loaded or updated. */
@@ -281,12 +287,17 @@ public final class LogMaintainer {
                 .filter(CompactionPolicy.Work::due)
                 .map(CompactionPolicy.Work::endOffset)
                 .orElse(0L);
-        if (due <= firstReplicatedOffset.getAsLong()) {
+        return release(due);
+    }
+
+    /** Like {@link #releaseForCompaction}, for the committed records below an offset. */
+    boolean release(long offset) {
+        if (offset <= firstReplicatedOffset.getAsLong()) {
             return false;
         }
-        machine.requestPurgeBelow(due);
-        if (machine.leaderTerm() != 0 && due > releasedBelow) {
-            proposeEmptyEntry(end);
+        machine.requestPurgeBelow(offset);
+        if (machine.leaderTerm() != 0 && offset > releasedBelow) {
+            proposeEmptyEntry(Math.max(offset, machine.lastStableOffset().offset()));
         }
         return true;
     }
@@ -316,15 +327,30 @@ public final class LogMaintainer {
         if (current == null || current.compaction().isEmpty()) {
             return Optional.empty();
         }
+        // Compaction cannot pass a damaged batch, which may have a tombstone or a marker.
+        long intactEnd = log().inspection().damagedOffsets().asRanges().stream()
+                .mapToLong(Range::lowerEndpoint)
+                .findFirst()
+                .orElse(limit);
         CompactionPolicy compaction = current.compaction().get();
         return (isRequested() ? compaction.withoutDelay() : compaction)
-                .work(log().segments(), progress(), limit, nowMs);
+                .work(log().segments(), progress(), Math.min(limit, intactEnd), nowMs);
     }
 
     /** Runs one compaction pass. Call {@link #compactionWork} afterwards to check for remaining work. */
     public CleaningResult compact(LogCleaner cleaner, CompactionPolicy.Work work, long nowMs) throws IOException {
-        CleaningResult result = cleaner.clean(log(), work.endOffset(), work.deleteRetentionMs(), nowMs);
-        progress = result.progress();
+        PartitionLog log = log();
+        CleaningResult result;
+        rewriteLock.lock();
+        try {
+            result = cleaner.clean(log, work.endOffset(), work.deleteRetentionMs(), nowMs);
+            progress = result.progress();
+        } catch (CorruptLogException e) {
+            log.inspection().suspect(e);
+            throw e;
+        } finally {
+            rewriteLock.unlock();
+        }
         LOG.info(
                 "partition {}: compacted up to offset {}, removed {} records and {} of {} bytes",
                 id,
@@ -333,6 +359,23 @@ public final class LogMaintainer {
                 result.bytesBefore() - result.bytesAfter(),
                 result.bytesBefore());
         return result;
+    }
+
+    interface Rewrite<T> {
+        T run() throws IOException;
+    }
+
+    /** Runs a change of segments, which may move the compaction progress back. Returns empty at once if a compaction is running. */
+    <T> Optional<T> unlessCompacting(Rewrite<T> rewrite) throws IOException {
+        if (!rewriteLock.tryLock()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(rewrite.run());
+        } finally {
+            progress = null;
+            rewriteLock.unlock();
+        }
     }
 
     public CompactionStatus compactionStatus(long nowMs) throws IOException {

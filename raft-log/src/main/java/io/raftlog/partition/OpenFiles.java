@@ -3,7 +3,8 @@ package io.raftlog.partition;
 import io.raftlog.log.CheckpointedExtent;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
-import io.raftlog.log.PinnedLog;
+import io.raftlog.log.StoredBatches;
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.partition.seed.SeedInstallation;
 import io.raftlog.partition.seed.SeedMarker;
@@ -27,12 +28,9 @@ record OpenFiles(
      */
     static OpenFiles of(
             PartitionLog log, CheckpointFile checkpointFile, Optional<PartitionCheckpoint> restored, boolean seeded) {
-        return new OpenFiles(
-                log,
-                new WriteQueue(log),
-                checkpointFile,
-                restored.map(AppliedCommands::upTo).orElseGet(AppliedCommands::none),
-                seeded);
+        AppliedCommands applied = restored.map(AppliedCommands::upTo).orElseGet(AppliedCommands::none);
+        log.inspection().expectEpochs(applied::epochOf);
+        return new OpenFiles(log, new WriteQueue(log), checkpointFile, applied, seeded);
     }
 
     /** Opens or creates the files, after completing any seed installation that a crash interrupted. */
@@ -48,19 +46,32 @@ record OpenFiles(
                 settings,
                 disk,
                 checkpoint.map(PartitionCheckpoint::extent).orElse(CheckpointedExtent.NONE));
-        if (checkpoint.isPresent()) {
-            requireSameHistory(log, checkpoint.get());
-        }
-        return of(log, checkpointFile, checkpoint, seeded);
+        OpenFiles files = of(log, checkpointFile, checkpoint, seeded);
+        checkLastBatch(log, files.applied().nextOffset());
+        return files;
     }
 
-    /** An older copy of a segment may end with valid batches that were truncated since. Closes the log if it throws. */
-    private static void requireSameHistory(PartitionLog log, PartitionCheckpoint checkpoint) throws IOException {
-        try (PinnedLog all = log.pin(log.endOffset())) {
-            all.verifyEpochAt(checkpoint.nextOffset() - 1, EpochStart.byOffset(checkpoint.epochs()));
+    /**
+     * An older copy of a segment may end with valid batches that were truncated since, and only their epochs show that. They must be known
+     * as damage before compaction reads them. Closes the log if it throws.
+     */
+    private static void checkLastBatch(PartitionLog log, long endOffset) throws IOException {
+        try {
+            if (endOffset > log.startOffset() && !isReadable(log, endOffset - 1)) {
+                log.inspection().inspectSuspects(endOffset);
+            }
         } catch (IOException e) {
             log.close();
             throw e;
+        }
+    }
+
+    private static boolean isReadable(PartitionLog log, long offset) throws IOException {
+        try (StoredBatches batch = log.find(offset, log.endOffset(), 1)) {
+            batch.prefetch();
+            return true;
+        } catch (CorruptLogException suspect) {
+            return false;
         }
     }
 }

@@ -70,11 +70,33 @@ final class PartitionFiles implements ReplicaFiles {
         try {
             if (PartitionLogCommandCodec.decode(command) instanceof AppendBatches append
                     && append.baseOffset() >= files.applied().nextOffset()) {
-                files.writes().restore(append, data);
+                files.writes().restore(append, data, Optional.empty());
             }
         } catch (IllegalArgumentException doesNotFit) {
             // The entry does not continue the log. The caller's next check reports that.
         }
+    }
+
+    @Override
+    public boolean salvage(ByteBuffer command, boolean committed) throws IOException {
+        AppendBatches append;
+        try {
+            if (!(PartitionLogCommandCodec.decode(command) instanceof AppendBatches decoded)) {
+                return false;
+            }
+            append = decoded;
+        } catch (IllegalArgumentException undecodable) {
+            return false;
+        }
+        Optional<ByteBuffer> bytes =
+                append.baseOffset() == log.endOffset() ? log.readTornTail(append.sizeBytes()) : Optional.empty();
+        Optional<String> damage = bytes.flatMap(found -> mismatch(log, append, found));
+        if (bytes.isEmpty() || (damage.isPresent() && !committed)) {
+            return false;
+        }
+        files.writes().restore(append, bytes.get(), damage);
+        lastTerm = append.term();
+        return true;
     }
 
     @Override
@@ -101,18 +123,34 @@ final class PartitionFiles implements ReplicaFiles {
     static ByteBuffer readEntry(PartitionLog log, AppendBatches append) throws IOException {
         try {
             ByteBuffer bytes = log.readExactly(append.baseOffset(), append.sizeBytes());
-            Iterator<RecordBatch> found = RecordBatches.in(bytes).iterator();
-            long offset = append.baseOffset();
-            for (BatchMeta expected : append.batches()) {
-                if (!found.hasNext() || !matches(expected, offset, append.term(), found.next())) {
-                    throw new DamagedEntryException("the batch at offset " + offset + " of " + log.directory()
-                            + " does not match its Raft entry");
-                }
-                offset += expected.count();
+            Optional<String> mismatch = mismatch(log, append, bytes);
+            if (mismatch.isPresent()) {
+                throw new DamagedEntryException(mismatch.get());
             }
             return bytes;
-        } catch (OffsetDeletedException | BatchMissingException | CorruptLogException | CorruptBatchException e) {
+        } catch (OffsetDeletedException | BatchMissingException | CorruptLogException e) {
             throw new DamagedEntryException(e);
+        }
+    }
+
+    private static Optional<String> mismatch(PartitionLog log, AppendBatches append, ByteBuffer bytes) {
+        Iterator<RecordBatch> found = RecordBatches.in(bytes).iterator();
+        long offset = append.baseOffset();
+        for (BatchMeta expected : append.batches()) {
+            if (!nextMatches(found, expected, offset, append.term())) {
+                return Optional.of(
+                        "the batch at offset " + offset + " of " + log.directory() + " does not match its Raft entry");
+            }
+            offset += expected.count();
+        }
+        return Optional.empty();
+    }
+
+    private static boolean nextMatches(Iterator<RecordBatch> found, BatchMeta expected, long offset, long term) {
+        try {
+            return found.hasNext() && matches(expected, offset, term, found.next());
+        } catch (CorruptBatchException malformed) {
+            return false;
         }
     }
 

@@ -6,9 +6,7 @@ import io.raftlog.log.LogClosedException;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.OffsetDeletedException;
 import io.raftlog.log.PartitionLog;
-import io.raftlog.log.PinnedLog;
 import io.raftlog.log.disk.Disk;
-import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
@@ -111,13 +109,13 @@ public final class PartitionReplica implements LocalPartition {
     private final PartitionStateMachine machine;
     private final LogMaintainer maintainer;
 
-    /** The log that {@link #verify} last checked. */
-    private volatile @Nullable PartitionLog verified;
+    private final ReplicaRepair repair;
 
     private PartitionReplica(PartitionId id, PartitionStateMachine machine) {
         this.id = id;
         this.machine = machine;
         this.maintainer = new LogMaintainer(id, machine, this::advanceLogStart, machine::firstReplicatedOffset);
+        this.repair = new ReplicaRepair(machine, maintainer);
     }
 
     /**
@@ -526,43 +524,9 @@ public final class PartitionReplica implements LocalPartition {
         }
     }
 
-    /**
-     * Reads all committed batches and checks each against its CRC.
-     *
-     * @param throttle called before each batch is read; the scan ends when it returns false
-     * @throws io.raftlog.log.disk.CorruptLogException if a batch is damaged
-     */
-    public void verify(IoThrottle throttle) throws IOException {
-        OpenFiles files = machine.openFiles();
-        verified = files.log();
-        long committedEnd = files.applied().nextOffset();
-        // A follower may apply an entry before it has replaced the batches of an earlier leader.
-        long end = Math.min(files.writes().writtenEnd(committedEnd), files.log().endOffset());
-        try (PinnedLog committed = files.log().pin(end)) {
-            committed.verify(files.applied().epochsByOffset(), throttle);
-        }
-    }
-
-    /**
-     * Whether the current files have not been verified yet; a seed may have replaced them since the last {@link
-     * #verify}.
-     */
-    public boolean hasUnverifiedFiles() {
-        return machine.log() != verified;
-    }
-
-    /** Records damage that a reader of this replica's batches has found. */
-    @Override
-    public void reportDamage(String reason) {
-        machine.damaged(reason);
-    }
-
-    /**
-     * Describes the damage that was found while reading for a follower or a consumer; empty if none was. A damaged entry is never
-     * sent, so a follower that needs it cannot catch up from this replica.
-     */
-    public Optional<String> damage() {
-        return machine.damage();
+    /** Scrub and repair of this replica's files. */
+    public ReplicaRepair repair() {
+        return repair;
     }
 
     /**

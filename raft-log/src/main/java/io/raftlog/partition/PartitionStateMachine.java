@@ -9,6 +9,7 @@ import io.raftlog.partition.seed.RaftLogHolds;
 import io.raftlog.partition.seed.SeedOffer;
 import io.raftlog.partition.seed.SeedUnavailableException;
 import io.raftlog.raft.Checkpoint;
+import io.raftlog.raft.DamagedEntryException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.IncomingEntry;
 import io.raftlog.raft.LogBackedStateMachine;
@@ -60,7 +61,11 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     /** Last Raft entry included in the installed seed; -1 if none was installed. */
     private volatile long seededThrough = -1;
 
-    private volatile @Nullable String damage;
+    private volatile @Nullable String rebuildReason;
+
+    /** The end of the last committed entry whose batches could not be read for a follower; 0 if there is none. */
+    private volatile long unreadableBelow;
+
     private volatile long firstReplicatedOffset;
 
     /** The end of the records that were known to be committed before this replica was opened. */
@@ -152,7 +157,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     /** Requests a purge of the Raft entries for the records below this offset, so that the records can be compacted. */
     void requestPurgeBelow(long offset) {
-        obsoleteBelow = offset;
+        obsoleteBelow = Math.max(obsoleteBelow, offset);
         RaftGroupHandle open = group;
         if (open != null) {
             open.requestPurge();
@@ -267,19 +272,37 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public List<ByteBuffer> read(EntryPosition position, ByteBuffer command) throws IOException {
-        return PartitionLogCommandCodec.decode(command) instanceof AppendBatches append
-                ? List.of(PartitionFiles.readEntry(log(), append))
-                : List.of();
+        if (!(PartitionLogCommandCodec.decode(command) instanceof AppendBatches append)) {
+            return List.of();
+        }
+        try {
+            return List.of(PartitionFiles.readEntry(log(), append));
+        } catch (DamagedEntryException e) {
+            // A deposed leader's appender may read a truncated entry.
+            if (applied().epochOf(append.baseOffset()) == (int) append.term()) {
+                log().inspection().suspect(append.baseOffset());
+                unreadableBelow = Math.max(unreadableBelow, append.nextOffset());
+            }
+            throw e;
+        }
     }
 
-    @Override
-    public void damaged(String reason) {
-        damage = reason;
+    long unreadableBelow() {
+        return unreadableBelow;
     }
 
-    /** Damage found while an entry's data was read for a follower; empty if there is none. */
-    Optional<String> damage() {
-        return Optional.ofNullable(damage);
+    void requestRebuild(String reason) {
+        rebuildReason = reason;
+    }
+
+    /** See {@link ReplicaRepair#rebuildReason}. */
+    Optional<String> rebuildReason() {
+        return Optional.ofNullable(rebuildReason);
+    }
+
+    /** The disk space that a seed or a repair may take. */
+    long freeBytes() throws IOException {
+        return seed == null ? Long.MAX_VALUE : seed.space().bytes();
     }
 
     @Override
@@ -409,7 +432,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
             files.log().close();
             OpenFiles installed = seed.install(files.applied().nextOffset());
             seededThrough = installed.applied().position().orElseThrow().index();
-            damage = null;
+            rebuildReason = null;
             highWatermark.advance(installed.applied().nextOffset());
             lastStableOffset.advance(installed.applied().lastStableOffset());
             files = installed;

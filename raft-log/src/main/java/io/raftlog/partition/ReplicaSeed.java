@@ -1,5 +1,6 @@
 package io.raftlog.partition;
 
+import com.google.common.collect.Range;
 import io.raftlog.log.CheckpointedExtent;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.LogSplice;
@@ -49,6 +50,9 @@ final class ReplicaSeed implements Closeable {
     private final SeedSource source;
     private volatile @Nullable PartitionStateMachine replica;
     private volatile @Nullable String divergence;
+
+    /** Whether the next seed must replace the replica's files, because damage in the way prevents continuing them. */
+    private volatile boolean replacesAll;
 
     /** The end offset of the last seed that was offered. */
     private volatile long endOffset;
@@ -114,7 +118,7 @@ final class ReplicaSeed implements Closeable {
     }
 
     /**
-     * Identifies the batch with the record before {@code endOffset}; 0 if it is empty. The low half covers what compaction
+     * Identifies the batch with the record before {@code endOffset}; 0 if it is empty or damaged. The low half covers what compaction
      * preserves. The high half is the batch's CRC, or 0 if compaction has rewritten it.
      */
     private static long fingerprint(PartitionLog log, long endOffset) throws IOException {
@@ -124,6 +128,8 @@ final class ReplicaSeed implements Closeable {
             long crc =
                     batch.count() == batch.offsets() && batch.deleteHorizonMs().isEmpty() ? batch.crc() : 0;
             return batch.count() == 0 ? 0 : (crc << Integer.SIZE) | Integer.toUnsignedLong(header);
+        } catch (CorruptLogException damaged) {
+            return 0;
         }
     }
 
@@ -138,7 +144,7 @@ final class ReplicaSeed implements Closeable {
         if (own == null) {
             return source.open(nodeId, groupId, atLeastIndex);
         }
-        long heldOffset = own.damage().isPresent() ? 0 : own.committedEndOffset();
+        long heldOffset = replacesAll ? 0 : own.committedEndOffset();
         // The replica may have advanced while this attempt was queued. A source that is merely behind it must refuse.
         long appliedIndex = own.restored().map(EntryPosition::index).orElse(0L);
         SeedSource.Session session = source.open(nodeId, groupId, Math.max(atLeastIndex, appliedIndex), heldOffset);
@@ -148,9 +154,7 @@ final class ReplicaSeed implements Closeable {
             endOffset = session.manifest().endOffset();
             return session;
         } catch (IOException | RuntimeException e) {
-            if (e instanceof CorruptLogException) {
-                own.damaged(String.valueOf(e.getMessage()));
-            }
+            replacesAll |= e instanceof CorruptLogException;
             session.close();
             throw e;
         }
@@ -171,9 +175,7 @@ final class ReplicaSeed implements Closeable {
         }
         if (origin.tailOffset() != 0) {
             // The installation reads this segment, and could not be undone.
-            try (PinnedLog held = log.pin(heldOffset)) {
-                held.verifyLastSegment(offset -> RecordBatch.NO_LEADER_EPOCH, bytes -> true);
-            }
+            log.inspection().requireIntactBelow(heldOffset);
         }
     }
 
@@ -188,7 +190,7 @@ final class ReplicaSeed implements Closeable {
         if (manifest.origin().tailOffset() == 0
                 && manifest.totalBytes() > free
                 && manifest.totalBytes() < free + own.log().sizeBytes()) {
-            own.damaged("its files are obsolete, and the disk has no room for the new ones beside them");
+            own.requestRebuild("its files are obsolete, and the disk has no room for the new ones beside them");
         }
     }
 
@@ -210,6 +212,7 @@ final class ReplicaSeed implements Closeable {
                     + checkpoint.nextOffset() + ", but records up to " + committed + " were committed");
         }
         seeding.install();
+        replacesAll = false;
         return OpenFiles.open(directory, settings, disk);
     }
 
@@ -220,8 +223,8 @@ final class ReplicaSeed implements Closeable {
     }
 
     /**
-     * Opens the received files as a log, which also builds the indexes, and verifies every CRC. The source may have
-     * sent damaged data from its disk. Opening the log would not detect that, because it reads only headers.
+     * Opens the received files as a log, which checks every CRC and builds the indexes. The source may have sent damaged batches from its
+     * disk. They are installed as damage and repaired like any other, so one lost batch does not prevent all copies.
      */
     private void check(Path received, SeedManifest manifest, BooleanSupplier wanted) throws IOException {
         if (manifest.files().size() < 2) {
@@ -237,7 +240,8 @@ final class ReplicaSeed implements Closeable {
         }
         long tailOffset = manifest.origin().tailOffset();
         var extent = new CheckpointedExtent(Math.max(tailOffset, checkpoint.logStartOffset()), checkpoint.nextOffset());
-        try (PartitionLog log = PartitionLog.open(received, settings, disk, extent)) {
+        try (PartitionLog log = PartitionLog.open(received, settings, disk, extent, wanted)
+                .orElseThrow(() -> new SeedUnavailableException("the seed in " + received + " is no longer needed"))) {
             if (log.endOffset() != checkpoint.nextOffset()
                     || (tailOffset == 0
                             ? log.startOffset() > checkpoint.logStartOffset()
@@ -248,10 +252,16 @@ final class ReplicaSeed implements Closeable {
                         "holds offsets " + log.startOffset() + " to " + log.endOffset() + ", the checkpoint says "
                                 + checkpoint.logStartOffset() + " to " + checkpoint.nextOffset());
             }
-            try (PinnedLog all = log.pin(log.endOffset())) {
-                if (!all.verify(EpochStart.byOffset(checkpoint.epochs()), bytes -> wanted.getAsBoolean())) {
-                    throw new SeedUnavailableException("the seed in " + received + " is no longer needed");
-                }
+            PartitionStateMachine own = replica;
+            if (tailOffset != 0
+                    && own != null
+                    && log.inspection()
+                            .damagedOffsets()
+                            .intersects(Range.lessThan(own.log().endOffset()))) {
+                // The installation of a tail would cut off the replica's own batches with these offsets.
+                replacesAll = true;
+                throw new SeedRejectedException(
+                        "the seed in " + received + " is damaged where the replica may be intact");
             }
             RemovedTombstones.raise(log, manifest.origin().removedTombstonesEnd());
             if (tailOffset != 0) {

@@ -11,6 +11,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -182,11 +183,11 @@ final class WriteQueue {
         return last;
     }
 
-    /** Replaces the log's tail by the batches of an entry. Called before the first {@link #write}. */
-    synchronized void restore(AppendBatches command, ByteBuffer data) throws IOException {
+    /** Replaces the log's tail by the batches of an entry. Called before the first {@link #write}; see {@link PartitionLog#restore}. */
+    synchronized void restore(AppendBatches command, ByteBuffer data, Optional<String> damage) throws IOException {
         try {
             log.truncateTo(command.baseOffset());
-            append(List.of(new Pending(-1, command, List.of(data))));
+            log.restore(spansOf(command), data.duplicate(), damage);
         } finally {
             endOffset = log.endOffset();
         }
@@ -204,23 +205,24 @@ final class WriteQueue {
         var spans = new ArrayList<BatchSpan>();
         var bytes = new ArrayList<ByteBuffer>();
         for (Pending pending : group) {
-            AppendBatches command = Objects.requireNonNull(pending.command());
-            long offset = command.baseOffset();
-            for (BatchMeta batch : command.batches()) {
-                spans.add(new BatchSpan(
-                        offset,
-                        offset + batch.count(),
-                        batch.sizeBytes(),
-                        batch.maxTimestamp(),
-                        abortedBy(batch, offset)));
-                offset += batch.count();
-            }
+            spans.addAll(spansOf(Objects.requireNonNull(pending.command())));
             for (ByteBuffer part : pending.data()) {
                 // Use a duplicate with its own position, because the same buffers are being sent to followers.
                 bytes.add(part.duplicate());
             }
         }
         log.append(spans, bytes);
+    }
+
+    private static List<BatchSpan> spansOf(AppendBatches command) {
+        var spans = new ArrayList<BatchSpan>(command.batches().size());
+        long offset = command.baseOffset();
+        for (BatchMeta batch : command.batches()) {
+            spans.add(new BatchSpan(
+                    offset, offset + batch.count(), batch.sizeBytes(), batch.maxTimestamp(), abortedBy(batch, offset)));
+            offset += batch.count();
+        }
+        return spans;
     }
 
     private static @Nullable AbortedTransaction abortedBy(BatchMeta batch, long offset) {

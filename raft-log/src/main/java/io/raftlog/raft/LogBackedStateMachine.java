@@ -45,13 +45,10 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
     /**
      * The data of an entry of the Raft log, as it was written. May do I/O.
      *
-     * @throws DamagedEntryException if the files do not contain the data. Unless the entry was truncated meanwhile,
-     *     {@link #damaged} is called next
+     * @throws DamagedEntryException if the files do not contain the data, because they are damaged or the entry was truncated
+     *     meanwhile
      */
     List<ByteBuffer> read(EntryPosition position, ByteBuffer command) throws IOException;
-
-    /** Called, possibly repeatedly, when the files no longer match the Raft log. The replica should then be rebuilt. */
-    void damaged(String reason);
 
     /**
      * Called when the entries from {@code index} on, inclusive, are removed from the Raft log because they conflict

@@ -41,6 +41,18 @@ public interface ReplicaFiles {
      */
     default void restore(ByteBuffer command, ByteBuffer data) throws IOException {}
 
+    /**
+     * Takes the data of an entry that {@link #problemWith} has rejected from what follows the valid part of the files. A damaged entry
+     * ends that part, although the later ones are intact.
+     *
+     * @param committed whether the entry is known to be committed. Its data is then taken even if it is damaged, because other replicas
+     *     have it, and it will be repaired
+     * @return whether the files now have the entry
+     */
+    default boolean salvage(ByteBuffer command, boolean committed) throws IOException {
+        return false;
+    }
+
     /** Makes all restored data durable. */
     default void force() throws IOException {}
 }

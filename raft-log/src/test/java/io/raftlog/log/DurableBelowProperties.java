@@ -3,8 +3,10 @@ package io.raftlog.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Range;
 import io.raftlog.log.Batches.Batch;
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.CrashStates;
 import io.raftlog.log.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -97,7 +99,7 @@ class DurableBelowProperties {
     }
 
     @Example
-    void aLogThatEndsBeforeItsCheckpointIsRefusedAndLeftUnchanged() throws IOException {
+    void aLogThatEndsBeforeItsCheckpointKeepsItsOffsetsAndItsBytes() throws IOException {
         PartitionLog log = PartitionLog.open(DIRECTORY, SETTINGS, disk);
         Batches.appendSingly(log, 10, 100);
         log.close();
@@ -105,12 +107,14 @@ class DurableBelowProperties {
         byte[] whole = disk.contentOf(file);
 
         for (int length = 0; length < whole.length; length++) {
-            disk.place(file, Arrays.copyOf(whole, length));
-
-            assertThatThrownBy(() -> PartitionLog.open(DIRECTORY, SETTINGS, disk, new CheckpointedExtent(0, 10)))
-                    .isInstanceOf(CorruptLogException.class)
-                    .hasMessageContaining("durable up to 10");
-            assertThat(disk.contentOf(file)).hasSize(length);
+            SimulatedDisk copy = CrashStates.of(disk).worst();
+            copy.place(file, Arrays.copyOf(whole, length));
+            try (PartitionLog opened = PartitionLog.open(DIRECTORY, SETTINGS, copy, new CheckpointedExtent(0, 10))) {
+                assertThat(opened.endOffset()).as("the end offset").isEqualTo(10);
+                assertThat(opened.inspection().damagedOffsets().asRanges())
+                        .containsExactly(Range.closedOpen((long) length / (whole.length / 10), 10L));
+            }
+            assertThat(copy.contentOf(file)).hasSize(length);
         }
         disk.delete(file);
         assertThatThrownBy(() -> PartitionLog.open(DIRECTORY, SETTINGS, disk, new CheckpointedExtent(0, 10)))

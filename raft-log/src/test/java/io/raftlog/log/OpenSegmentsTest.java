@@ -11,7 +11,6 @@ import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.FileCache.FileGoneException;
 import io.raftlog.log.disk.ForwardingDisk;
 import io.raftlog.record.CompressionCodec;
-import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -76,8 +75,11 @@ class OpenSegmentsTest {
         assertThat(disk.openFiles()).isEqualTo(CACHED + 1);
 
         try (PinnedLog pinned = log.pin(SEGMENTS)) {
-            assertThat(pinned.verify(offset -> RecordBatch.NO_LEADER_EPOCH, bytes -> disk.openFiles() <= CACHED + 1))
-                    .isTrue();
+            var peak = new AtomicInteger();
+            assertThat(Scrubs.firstProblem(
+                            log, SEGMENTS, bytes -> peak.accumulateAndGet(disk.openFiles(), Math::max) > 0))
+                    .isEmpty();
+            assertThat(peak).as("with the scrub's own descriptor").hasValueLessThanOrEqualTo(CACHED + 2);
             compact();
             assertThat(disk.openFiles()).isLessThanOrEqualTo(CACHED + 1);
             log.deleteBefore(SEGMENTS);

@@ -3,6 +3,7 @@ package io.raftlog.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Range;
 import io.raftlog.log.Batches.Batch;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.SimulatedDisk;
@@ -142,10 +143,18 @@ class RecoveryTest {
         loseFirstFile();
         long second = baseOf(logFiles().get(0));
 
-        assertThatThrownBy(() -> PartitionLog.open(directory, SETTINGS, disk, new CheckpointedExtent(second - 1, 32)))
-                .isInstanceOf(CorruptLogException.class);
         try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk, new CheckpointedExtent(second, 32))) {
             assertThat(log.startOffset()).isEqualTo(second);
+        }
+    }
+
+    @Test
+    void aMissingFirstSegmentBelowTheCheckpointIsDamage() throws IOException {
+        loseFirstFile();
+        long second = baseOf(logFiles().get(0));
+
+        try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk, new CheckpointedExtent(second - 1, 32))) {
+            assertThat(log.inspection().damagedOffsets().asRanges()).containsExactly(Range.closedOpen(0L, second));
         }
     }
 

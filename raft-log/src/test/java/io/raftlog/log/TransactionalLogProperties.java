@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Random;
@@ -158,7 +159,7 @@ class TransactionalLogProperties {
         }
         scenario.endAll();
         scenario.check();
-        scenario.scrub();
+        assertThat(scenario.scrub()).isEmpty();
         scenario.compactAll();
         scenario.check();
     }
@@ -305,6 +306,7 @@ class TransactionalLogProperties {
         void crash(long checkpointed) throws IOException {
             disk = CrashStates.of(disk).any(random);
             log = PartitionLog.open(DIRECTORY, settings, disk, new CheckpointedExtent(0, checkpointed));
+            Scrubs.assertOpenedIntact(log.inspection());
         }
 
         long checkpoint() throws IOException {
@@ -345,11 +347,8 @@ class TransactionalLogProperties {
             log = PartitionLog.open(DIRECTORY, settings, disk);
         }
 
-        void scrub() throws IOException {
-            try (PinnedLog pinned = log.pin(lastStableOffset())) {
-                assertThat(pinned.verify(offset -> RecordBatch.NO_LEADER_EPOCH, bytes -> true))
-                        .isTrue();
-            }
+        Optional<String> scrub() throws IOException {
+            return Scrubs.firstProblem(log, lastStableOffset(), bytes -> true);
         }
 
         private void reopen() throws IOException {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.format.Format;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.Scrubs;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
@@ -87,6 +88,7 @@ class CheckpointCrashProperties {
         void open() throws IOException {
             OpenFiles files = OpenFiles.open(DIRECTORY, SETTINGS, disk);
             log = files.log();
+            Scrubs.assertOpenedIntact(log.inspection());
             machine = new PartitionStateMachine(
                     id,
                     files,

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.common.FileTree;
 import io.raftlog.format.Format;
-import io.raftlog.log.PinnedLog;
+import io.raftlog.log.Scrubs;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.disk.SimulatedDisk;
@@ -355,6 +355,7 @@ class JournalSimulationProperties {
             machine = (PartitionStateMachine)
                     PartitionReplica.open(id, partitionDirectory(), SETTINGS, Runnable::run, node.disk)
                             .machine();
+            Scrubs.assertOpenedIntact(machine().log().inspection());
             machine().opened(new HeldRaftGroup());
             checkpointed = machine().restored().map(at -> (int) at.index() + 1).orElse(0);
             applied = checkpointed;
@@ -407,9 +408,7 @@ class JournalSimulationProperties {
 
         /** The gate leaves CRCs and flipped epochs to the scrub. A batch of another history must not get that far. */
         private void requireDataUnlessScrubFails(List<Entry> kept) throws IOException {
-            try (PinnedLog all = machine().log().pin(machine().log().endOffset())) {
-                all.verify(offset -> RecordBatch.NO_LEADER_EPOCH, bytes -> true);
-            } catch (CorruptLogException rebuilt) {
+            if (Scrubs.firstProblem(machine().log()).isPresent()) {
                 return;
             }
             for (Entry entry : kept) {

@@ -1,12 +1,11 @@
 package io.raftlog.partition;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.format.Format;
 import io.raftlog.log.BatchSpan;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
-import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.partition.v1.StoredQueues;
 import io.raftlog.raft.EntryPosition;
@@ -38,8 +37,9 @@ class OpenFilesTest {
                 StoredQueues.getDefaultInstance());
         new CheckpointFile(disk, DIRECTORY).write(checkpoint, Format.NEWEST_LEVEL);
 
-        assertThatThrownBy(() -> OpenFiles.open(DIRECTORY, SETTINGS, disk))
-                .isInstanceOf(CorruptLogException.class)
-                .hasMessageContaining("leader epoch 1 instead of 2");
+        assertThat(OpenFiles.open(DIRECTORY, SETTINGS, disk).log().inspection().firstProblem())
+                .get()
+                .asString()
+                .contains("leader epoch 1 instead of 2");
     }
 }

@@ -117,13 +117,13 @@ class PurgedRaftLogTest {
 
         cluster.start(lagging);
 
-        await().until(() -> cluster.replica(leader).damage().isPresent());
+        await().until(() -> cluster.replica(leader).repair().inspection().hasSuspects());
         assertThat(cluster.replica(lagging).status().orElseThrow().highWatermark())
                 .isLessThan(appended);
         cluster.stop(leader);
         cluster.awaitLeader();
         await().until(() -> cluster.replica(lagging).status().orElseThrow().highWatermark() == appended);
-        cluster.replica(lagging).verify(bytes -> true);
+        assertThat(cluster.scrub(lagging)).isEmpty();
     }
 
     private static void flipLastBit(Path file) throws IOException {

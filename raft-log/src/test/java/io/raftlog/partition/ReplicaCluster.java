@@ -3,6 +3,7 @@ package io.raftlog.partition;
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.log.LogInspection;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.GroupQuarantinedException;
@@ -150,6 +151,16 @@ final class ReplicaCluster implements AutoCloseable {
 
     Path raftDirectory(int node) {
         return directory.resolve("node-" + node + "/raft");
+    }
+
+    /** Scrubs a replica, and returns its first problem. */
+    Optional<String> scrub(int node) throws IOException {
+        ReplicaRepair repair = replica(node).repair();
+        for (long offset = 0; offset != LogInspection.END; ) {
+            offset = repair.scrub(offset, bytes -> true);
+        }
+        repair.inspect();
+        return repair.inspection().firstProblem();
     }
 
     Path logDirectory(int node) {

@@ -3,9 +3,14 @@ package io.raftlog.partition;
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.ImmutableRangeSet;
 import io.raftlog.log.AbortedTransaction;
+import io.raftlog.log.BatchSource;
+import io.raftlog.log.IntactBatches;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.partition.seed.Retirement;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tier.Slow;
@@ -19,6 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -187,7 +193,7 @@ class SeededReplicaTest {
     }
 
     @Test
-    void aReplicaIsNotSeededWithDamagedData() throws Exception {
+    void aSeedCopiesTheDamageOfItsSourceAndIsRepairedFromAnotherReplica() throws Exception {
         int lagging = stopFollowerAndPurge();
         wipe(lagging);
         appendLarge(9);
@@ -201,41 +207,56 @@ class SeededReplicaTest {
         cluster.start(lagging);
         cluster.awaitAllAt(appended);
 
-        cluster.replica(lagging).verify(bytes -> true);
+        assertThat(cluster.replica(lagging).repair().inspection().firstProblem())
+                .isPresent();
+        repair(lagging, leader, 6 - leader - lagging);
+        assertThat(cluster.scrub(lagging)).isEmpty();
     }
 
     @Test
-    void aSeededReplicaHasFilesThatWereNotVerifiedYet() throws Exception {
+    void theFilesThatASeedReplacesAreRetired() throws Exception {
         int lagging = stopFollowerAndPurge();
-        cluster.seeds.holdAfter(2);
-        cluster.start(lagging);
-        await().until(cluster.seeds::held);
-        PartitionReplica replica = cluster.replica(lagging);
-        assertThat(replica.hasUnverifiedFiles()).isTrue();
-        replica.verify(bytes -> true);
-        assertThat(replica.hasUnverifiedFiles()).isFalse();
+        // A damaged log cannot be continued.
+        changeByte(logFiles(lagging).get(0), RecordBatch.HEADER_BYTES + 4);
+        byte[] before = Files.readAllBytes(logFiles(lagging).get(0));
 
-        cluster.seeds.release();
+        cluster.start(lagging);
         cluster.awaitAllAt(appended);
 
-        assertThat(replica.hasUnverifiedFiles()).isTrue();
-        replica.verify(bytes -> true);
-        assertThat(replica.hasUnverifiedFiles()).isFalse();
+        assertThat(cluster.scrub(lagging)).isEmpty();
+        try (Stream<Path> all = Files.list(cluster.logDirectory(lagging).getParent())) {
+            assertThat(all.filter(path ->
+                            Retirement.replicaOf(path.getFileName().toString()).isPresent()))
+                    .singleElement()
+                    .satisfies(retired -> assertThat(retired.resolve("00000000000000000000.log"))
+                            .hasBinaryContent(before));
+        }
     }
 
     @Test
-    void aReplicaWithoutItsFirstSegmentIsQuarantined() throws Exception {
+    void aReplicaWithoutItsFirstSegmentOpensAndIsRepaired() throws Exception {
         appendLarge(6);
         cluster.awaitAllAt(appended);
-        int damaged = cluster.followerOf(cluster.awaitLeader());
+        int leader = cluster.awaitLeader();
+        int damaged = cluster.followerOf(leader);
         cluster.stop(damaged);
         assertThat(logFiles(damaged)).hasSizeGreaterThan(1);
         Files.delete(logFiles(damaged).get(0));
 
         cluster.start(damaged);
 
-        assertThat(cluster.quarantined()).containsOnlyKeys(damaged);
-        assertThat(cluster.quarantined().get(damaged)).contains("is missing");
+        assertThat(cluster.quarantined()).isEmpty();
+        repair(damaged, leader);
+        assertAllEqualOnDisk();
+    }
+
+    private void repair(int node, int... from) throws IOException {
+        List<BatchSource> sources = Arrays.stream(from)
+                .mapToObj(cluster::logDirectory)
+                .<BatchSource>map(directory ->
+                        (start, end) -> List.of(IntactBatches.read(new LocalDisk(), directory, start, end)))
+                .toList();
+        cluster.replica(node).repair().attempt(sources, ImmutableRangeSet.of());
     }
 
     /**

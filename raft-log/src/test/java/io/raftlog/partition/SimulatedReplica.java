@@ -3,6 +3,7 @@ package io.raftlog.partition;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.format.Format;
+import io.raftlog.log.Scrubs;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.EntryPosition;
@@ -99,7 +100,7 @@ final class SimulatedReplica implements RaftGroupHandle {
     private PartitionReplica opened() throws IOException {
         // Drop tasks from other threads, such as the delayed retry of a failed barrier: the simulation runs on one
         // thread and has no timers.
-        return PartitionReplica.open(
+        PartitionReplica opened = PartitionReplica.open(
                 partition,
                 DIRECTORY,
                 SETTINGS,
@@ -109,6 +110,8 @@ final class SimulatedReplica implements RaftGroupHandle {
                     }
                 },
                 disk);
+        Scrubs.assertOpenedIntact(opened.repair().inspection());
+        return opened;
     }
 
     private void begin() {

@@ -32,9 +32,6 @@ public class PlainLogMachine implements LogBackedStateMachine {
     }
 
     @Override
-    public void damaged(String reason) {}
-
-    @Override
     public void truncate(long index) {}
 
     @Override

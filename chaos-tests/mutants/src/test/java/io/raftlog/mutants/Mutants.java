@@ -141,14 +141,26 @@ final class Mutants {
                             "is next")),
             new Mutant(
                     "M8",
-                    "synced records are truncated as a torn write, and their offsets are reused",
+                    "synced records that are missing count as a torn write, and their offsets are reused",
                     List.of(in(LOG + "LogRecovery", "requireDurable").whole().isLeftOut()),
                     new Detector(
                             RAFT_LOG,
                             LOG + "DurableBelowProperties",
-                            "aLogThatEndsBeforeItsCheckpointIsRefusedAndLeftUnchanged",
+                            "aLogThatEndsBeforeItsCheckpointKeepsItsOffsetsAndItsBytes",
                             PURE,
                             "Expecting code to raise a throwable")),
+            new Mutant(
+                    "M8-cached",
+                    "after a failed writeback, a restart takes the page cache for the disk",
+                    List.of(in(LOG + "LogRecovery", "writeAgain")
+                            .calls(LOG + "disk.DiskFile", "write")
+                            .isLeftOut()),
+                    new Detector(
+                            RAFT_LOG,
+                            LOG + "RecoveryTest",
+                            "batchesThatOnlyThePageCacheHasAreWrittenAgain",
+                            PURE,
+                            "expected")),
             new Mutant(
                     "M9",
                     "an entry that cannot be applied is skipped",

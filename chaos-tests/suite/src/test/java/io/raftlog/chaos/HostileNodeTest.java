@@ -298,9 +298,9 @@ class HostileNodeTest {
     private static List<Path> replicasOnDisk(LocalCluster cluster, Uuid topic) throws IOException {
         var id = new UUID(topic.getMostSignificantBits(), topic.getLeastSignificantBits());
         try (Stream<Path> replicas = Files.list(cluster.node(1).data().resolve("partitions"))) {
-            return replicas.filter(
-                            replica -> PartitionId.toTopicId(UUID.fromString(String.valueOf(replica.getFileName())))
-                                    .equals(id))
+            return replicas.filter(replica -> PartitionId.toTopicId(UUID.fromString(
+                                    String.valueOf(replica.getFileName()).split("\\.")[0]))
+                            .equals(id))
                     .toList();
         }
     }

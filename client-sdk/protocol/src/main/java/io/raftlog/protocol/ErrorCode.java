@@ -137,6 +137,11 @@ public enum ErrorCode {
             false,
             NO_REQUEST,
             "The node's metadata differs from that of other nodes at the same index. The node deletes nothing meanwhile."),
+    RECORDS_DAMAGED(
+            4024,
+            true,
+            DID_NOT_HAPPEN,
+            "Batches of a replica are damaged. They are repaired if any node has an intact copy."),
     BUDGET_SCARCE(
             4025,
             false,

@@ -10,6 +10,7 @@ public record Handlers(
         TopicHandler topics,
         ConfigHandler configs,
         CompactionHandler compaction,
+        SkipHandler skip,
         MembershipHandler membership,
         RecoveryHandler recovery,
         NodeStatusHandler nodeStatus,

@@ -78,16 +78,15 @@ public final class Routing {
                 : new RequestException(refusal);
     }
 
-    /** Returns the error for a failed read of the local replica, and has the replica rebuilt if it is damaged. */
+    /** Returns the error for a failed read of the local replica. The read has started a repair if the replica is damaged. */
     RequestException unreadable(PartitionId id, UncheckedIOException failure) {
-        if (!(failure.getCause() instanceof CorruptLogException damage)) {
+        if (!(failure.getCause() instanceof CorruptLogException)) {
             throw failure;
         }
-        find(id).ifPresent(replica -> replica.reportDamage(String.valueOf(damage.getMessage())));
-        String message = "the replica of " + name(id) + " on node " + nodeId + " is damaged";
-        return image().replicas(id).size() > 1
-                ? new RequestException(ErrorCode.NOT_LEADER, message + ", so another one takes over", "")
-                : new RequestException(ErrorCode.STORAGE_FAILED, message, "see the file: raftlog cluster health");
+        return new RequestException(
+                ErrorCode.RECORDS_DAMAGED,
+                "the replica of " + name(id) + " on node " + nodeId + " is damaged at the requested records",
+                "retry; if they are not repaired within seconds, see why: raftlog cluster health");
     }
 
     RequestException notLeader(PartitionId id) {

@@ -383,7 +383,7 @@ public final class ConfigKeys {
                     between(0, 31_536_000_000L),
                     LOW,
                     "How often this node rereads its replicas to detect disk corruption. It also does so once"
-                            + " after each start. A damaged replica is rebuilt from the other nodes. 0: never.")
+                            + " after each start. Damaged batches are repaired from the other nodes. 0: never.")
             .define(
                     PRODUCER_ID_EXPIRATION_MS,
                     LONG,

@@ -15,6 +15,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.raftlog.broker.cluster.placement.CatchUpMonitor;
 import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
@@ -184,6 +185,15 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     public void close() {
         collections.close();
         registry.close();
+    }
+
+    public void register(LogMaintenance logs) {
+        Gauge.builder("raftlog.scrub.age.seconds", () -> logs.oldestUnchecked().toSeconds())
+                .description("Time since the scrub has checked the data on this node that has waited longest")
+                .register(registry);
+        Gauge.builder("raftlog.replicas.damaged", logs::damagedCount)
+                .description("Open replicas on this node with damaged batches that are not repaired yet")
+                .register(registry);
     }
 
     public void register(CatchUpMonitor catchUp) {

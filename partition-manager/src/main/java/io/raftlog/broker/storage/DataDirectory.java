@@ -1,5 +1,7 @@
 package io.raftlog.broker.storage;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.common.FileTree;
@@ -7,6 +9,8 @@ import io.raftlog.common.OwnerOnly;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.RetiredCopy;
+import io.raftlog.partition.seed.Retirement;
 import io.raftlog.partition.seed.SeedInstallation;
 import io.raftlog.protocol.ErrorCode;
 import java.io.File;
@@ -44,7 +48,8 @@ import org.jspecify.annotations.Nullable;
  * security-mode      the security mode in which the node starts; exists if that ever was other than open
  * raft/              the Raft logs, and their journal
  * metadata/          the latest snapshot of the metadata
- * partitions/UUID/   the log of a partition and its checkpoint; with a suffix: a copy that will replace it
+ * partitions/UUID/   the log of a partition and its checkpoint; with a suffix: a copy that will replace it, or a retired one
+ * scrub.progress     how far the scrub has come
  * abandoned/         the files of replicas that a recovery from a lost majority could not use; never deleted
  * diverged/          the files of replicas whose committed entries the others lack; only an operator deletes them
  * trash/             partitions of deleted topics, until their files are deleted
@@ -335,12 +340,12 @@ public final class DataDirectory implements AutoCloseable {
         sync(root);
     }
 
-    /**
-     * Deletes a partition's files. They are first moved to the trash, so that a crash cannot leave a partial partition
-     * behind.
-     */
+    /** Takes the files of a closed replica out of use. They are {@linkplain Retirement retired} if they have batches, and else deleted. */
     void discard(PartitionId id) throws IOException {
-        discard(partition(id));
+        new SeedInstallation(disk(), partition(id)).retireReplaced();
+        if (!Retirement.retire(disk(), partition(id), partition(id))) {
+            discard(partition(id));
+        }
         // These sibling directories exist if a seed (a copy of another replica's files) was being received or
         // installed.
         for (Path beside : SeedInstallation.siblings(partition(id))) {
@@ -348,6 +353,38 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    /** Lists the retired copies of all partitions. */
+    ListMultimap<PartitionId, RetiredCopy> retired() throws IOException {
+        ListMultimap<PartitionId, RetiredCopy> copies = ArrayListMultimap.create();
+        for (String name : disk().list(partitions())) {
+            Retirement.replicaOf(name)
+                    .flatMap(DataDirectory::partitionId)
+                    .ifPresent(id ->
+                            copies.put(id, new RetiredCopy(disk(), partitions().resolve(name))));
+        }
+        return copies;
+    }
+
+    /** Only {@link RetiredCopies} decides that. */
+    void delete(RetiredCopy copy) throws IOException {
+        discard(copy.directory());
+    }
+
+    /** Moves a retired copy to where it is never deleted, and returns that directory. */
+    Path abandon(RetiredCopy copy) throws IOException {
+        Path kept = root.resolve(ABANDONED).resolve(copy.directory().getFileName());
+        OwnerOnly.createDirectory(root.resolve(ABANDONED));
+        sync(root);
+        disk().rename(copy.directory(), kept);
+        sync(root.resolve(ABANDONED));
+        return kept;
+    }
+
+    Path scrubProgress() {
+        return root.resolve("scrub.progress");
+    }
+
+    /** The files are moved to the trash first, so that a crash cannot leave a part of them behind. */
     private void discard(Path files) throws IOException {
         if (Files.exists(files)) {
             Path trashed = trash().resolve(files.getFileName() + "-" + UUID.randomUUID());

@@ -15,6 +15,6 @@ public interface LocalReplicas {
     /** Makes the replica unavailable to requests. Called before its Raft group is closed. */
     void retire(PartitionId id);
 
-    /** Deletes the files of a replica whose group is closed. */
+    /** Takes away the files of a replica whose group is closed. {@link RetiredCopies} deletes them once that is safe. */
     void discard(PartitionId id) throws IOException;
 }

@@ -1,5 +1,7 @@
 package io.raftlog.broker.storage;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.runtime.PeriodicTasks;
@@ -12,17 +14,21 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LogMaintainer;
+import io.raftlog.raft.PeerPort;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /**
- * Runs retention, compaction and scrubbing for the replicas on this node. Each of the three has its own thread.
+ * Runs retention, compaction, the scrub, repairs and the deletion of retired copies for the replicas on this node. Each has its own thread.
  *
  * <p>Thread-safe.
  */
@@ -41,8 +47,18 @@ public final class LogMaintenance implements AutoCloseable {
      * needs several passes.
      */
     private static final int COMPACTION_MEMORY_BYTES = (int) Math.min(HeapShare.COMPACTION.bytes(), 32 << 20);
-    /** The scrubber's read rate, over all partitions together. */
-    private static final long SCRUB_BYTES_PER_SECOND = 16 << 20;
+    /**
+     * The other nodes, as repairs need them.
+     *
+     * @param isDown whether the failure detector suspects a node
+     * @param leaders the node that leads a partition, if it is another one
+     * @param reports receives the requests to rebuild a replica
+     */
+    public record Cluster(
+            PeerPort port,
+            IntPredicate isDown,
+            Function<PartitionId, Optional<Integer>> leaders,
+            Consumer<Command> reports) {}
 
     private final OpenReplicas replicas;
     private final Supplier<Set<PartitionId>> busy;
@@ -55,22 +71,26 @@ public final class LogMaintenance implements AutoCloseable {
     private final PeriodicTask compactionTask;
     private final ReplicaScrubber scrub;
     private final PeriodicTask scrubTask;
+    private final ReplicaRepairer repairer;
+    private final PeriodicTask repairTask;
+    private final PeriodicTask retirementTask;
+    private final List<PeerPort.Registration> registrations;
 
     /**
      * @param busy supplies the partitions that have applied commands lately
      * @param clock determines the age of records
      * @param bulk the executor on which large batches are compacted
-     * @param reports receives the rebuild requests for damaged replicas
      */
     public LogMaintenance(
             NodeConfig config,
             LatestMetadata images,
+            DataDirectory directory,
             OpenReplicas replicas,
             Supplier<Set<PartitionId>> busy,
             InstantSource clock,
             PeriodicTasks tasks,
             Executor bulk,
-            Consumer<Command> reports) {
+            Cluster cluster) {
         NodeConfig.Maintenance settings = config.maintenance();
         this.replicas = replicas;
         this.busy = busy;
@@ -85,14 +105,21 @@ public final class LogMaintenance implements AutoCloseable {
                 clock);
         this.compactionTask =
                 tasks.create("compaction", () -> images.isTrusted() ? compactions.run(images.latest()) : HOLD_BACKOFF);
-        this.scrub = new ReplicaScrubber(
-                config.nodeId(),
-                replicas::replicas,
-                reports,
+        var pace = new ReplicaScrubber.Pace(
                 settings.scrubInterval(),
-                new Throttle(SCRUB_BYTES_PER_SECOND),
-                System::nanoTime);
-        this.scrubTask = tasks.create("scrub", () -> scrub.run(images::latest));
+                new Throttle(ReplicaScrubber.MIN_BYTES_PER_SECOND),
+                new Throttle(config.limits().seedBytesPerSecond()));
+        this.scrub = new ReplicaScrubber(
+                replicas::replicas, directory.disk(), directory.scrubProgress(), pace, clock, System::nanoTime);
+        this.scrubTask = tasks.create("scrub", scrub::run);
+        var peers = new RepairPeers(config.nodeId(), cluster.port(), cluster.isDown(), directory, replicas);
+        this.repairer = new ReplicaRepairer(
+                config.nodeId(), replicas, directory, peers, images::latest, cluster.reports(), System::nanoTime);
+        this.repairTask = tasks.create("repair-batches", repairer::run);
+        var retired = new RetiredCopies(
+                directory, replicas, scrub, images, cluster.port(), cluster.leaders(), System::nanoTime);
+        this.retirementTask = tasks.create("retired-copies", retired::run);
+        this.registrations = List.of(peers.serve(), retired.serve());
     }
 
     public void start() {
@@ -101,6 +128,8 @@ public final class LogMaintenance implements AutoCloseable {
         retentionTask.wake();
         compactionTask.wake();
         scrubTask.wake();
+        repairTask.wake();
+        retirementTask.wake();
     }
 
     private Duration retain(MetadataImage image) {
@@ -118,13 +147,39 @@ public final class LogMaintenance implements AutoCloseable {
         retention.applyConfigs(image, partitions);
     }
 
-    /** The partitions whose replica on this node is known to be damaged. */
+    /** The partitions whose replica on this node is damaged, unless the other replicas are known to lack the same batches. */
     public Set<PartitionId> damaged() {
-        return scrub.damage().keySet();
+        return repairer.betterLedElsewhere();
     }
 
-    public List<StatusNotice> notices(MetadataImage image) {
-        return scrub.notices(image);
+    /** The number of replicas on this node with known damage. */
+    public int damagedCount() {
+        return repairer.damagedCount();
+    }
+
+    /** The time since the scrub has checked the data that has waited longest. */
+    public Duration oldestUnchecked() {
+        return scrub.oldestUnchecked();
+    }
+
+    public List<StatusNotice> notices() {
+        return repairer.notices();
+    }
+
+    /**
+     * Replaces the damaged batches of this node's replica that no node has an intact copy of by empty ones, so that consumers pass them.
+     * All nodes are asked for them once more first.
+     *
+     * @param offsets only batches in this range are given up
+     * @param apply false to change nothing
+     * @param force whether to go on although some nodes do not respond
+     * @return the offsets that are given up; none if this node has no open replica. Fails with a {@link
+     *     io.raftlog.broker.runtime.RequestException} if they are not
+     */
+    public CompletableFuture<RangeSet<Long>> skip(PartitionId id, Range<Long> offsets, boolean apply, boolean force) {
+        CompletableFuture<RangeSet<Long>> skipped = repairer.skip(id, offsets, apply, force);
+        repairTask.wake();
+        return skipped;
     }
 
     /** Starts a compaction now, at a user's request. */
@@ -139,9 +194,13 @@ public final class LogMaintenance implements AutoCloseable {
 
     @Override
     public void close() {
-        // Interrupting compaction and scrubbing is safe, because they use no interruptible file channel.
+        // Interrupting compaction, the scrub and repairs is safe, because they use no interruptible file channel.
         compactionTask.interrupt();
         scrubTask.interrupt();
+        scrub.save();
+        registrations.forEach(PeerPort.Registration::close);
+        repairTask.interrupt();
+        retirementTask.close();
         retentionTask.close();
     }
 }

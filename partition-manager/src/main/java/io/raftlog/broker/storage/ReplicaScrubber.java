@@ -1,176 +1,245 @@
 package io.raftlog.broker.storage;
 
-import io.raftlog.broker.runtime.StatusNotice;
-import io.raftlog.log.disk.CorruptLogException;
+import com.google.common.collect.Range;
+import io.raftlog.log.LogInspection;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.IoThrottle;
-import io.raftlog.metadata.Commands;
-import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.v1.Command;
-import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
-import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Severity;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verifies this node's replicas in the background, and requests a rebuild of each damaged replica. Replicas are read
- * one at a time, at a limited rate.
+ * Reads this node's replicas from the disk in the background, one segment at a time, so that the {@link ReplicaRepairer} learns of
+ * damage while other copies still exist. Opening a replica checks only what is newer than its checkpoint, and old records are rarely read.
  *
- * <p>Opening a replica only checks what is newer than its checkpoint, and older records are rarely read. Without
- * scrubbing, damage would be found only when another replica is lost and has to be copied from the damaged one.
+ * <p>A replica is read once after it is opened or seeded, and then once in each interval. The one with the oldest unchecked data
+ * comes first, and a pass continues after a restart, so frequent restarts starve none.
  *
- * <p>Each replica is verified once after it is opened or copied, and then periodically. Damage that is detected while a
- * replica is read for another node or a consumer is also reported. Confined to one thread, except {@link #damage}.
+ * <p>{@link #run} and {@link #save} are confined to one thread at a time. The other methods are thread-safe.
  */
 final class ReplicaScrubber {
+
+    /** The rate of the throttle. The scrub reads faster only if it would otherwise need more than half of its interval. */
+    static final long MIN_BYTES_PER_SECOND = 16 << 20;
+
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaScrubber.class);
+
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration SAVE_INTERVAL = Duration.ofSeconds(10);
 
-    private final int nodeId;
+    /** The scrub of one open replica. Only {@link #run} writes the fields, except {@link #wanted}. */
+    private static final class Scrub {
+        final PartitionReplica replica;
+        volatile ScrubProgress progress;
+
+        /** The files that the passes so far have read; null before the first. A seed replaces them. */
+        volatile @Nullable LogInspection files;
+
+        /** The {@link System#nanoTime} at which the current pass began, if this replica led then. */
+        @Nullable
+        Long leaderPassNanos;
+
+        /** The same of the last complete pass. */
+        volatile @Nullable Long verifiedNanos;
+
+        /** A deletion waits for a pass that began at this {@link System#nanoTime} or later; null if none does. */
+        volatile @Nullable Long wanted;
+
+        Scrub(PartitionReplica replica, ScrubProgress progress) {
+            this.replica = replica;
+            this.progress = progress;
+        }
+
+        boolean hasNewFiles() {
+            return !replica.repair().inspection().equals(files);
+        }
+    }
+
+    /**
+     * @param interval how often each replica is read; zero for never, except before a deletion
+     * @param throttle allows {@link #MIN_BYTES_PER_SECOND}
+     * @param urgent the throttle of a pass that a deletion waits for
+     */
+    record Pace(Duration interval, IoThrottle throttle, IoThrottle urgent) {}
+
     private final Supplier<Collection<PartitionReplica>> replicas;
-    private final Consumer<Command> reports;
-    private final Duration interval;
-    private final IoThrottle throttle;
+    private final Disk disk;
+    private final Path file;
+    private final Pace pace;
+    private final InstantSource clock;
     private final LongSupplier nanoTime;
-    private final Map<PartitionReplica, Long> verifiedAt = new HashMap<>();
-    private final Map<PartitionReplica, String> damaged = new ConcurrentHashMap<>();
-    private final Map<PartitionReplica, Long> reportedAt = new HashMap<>();
-    private long polledNanos;
 
-    /**
-     * @param replicas the serving replicas; a rebuilt replica is a new object
-     * @param interval how often each replica is read, or zero for never; damage that other readers find is reported in
-     *     any case
-     */
+    private final Map<PartitionReplica, Scrub> scrubs = new ConcurrentHashMap<>();
+
+    /** What the file has. Replicas are opened over some time, and take their progress from here. */
+    private Map<UUID, ScrubProgress> saved;
+
+    private long savedNanos;
+
+    /** @param replicas the serving replicas; a rebuilt replica is a new object */
     ReplicaScrubber(
-            int nodeId,
             Supplier<Collection<PartitionReplica>> replicas,
-            Consumer<Command> reports,
-            Duration interval,
-            IoThrottle throttle,
+            Disk disk,
+            Path file,
+            Pace pace,
+            InstantSource clock,
             LongSupplier nanoTime) {
-        this.nodeId = nodeId;
         this.replicas = replicas;
-        this.reports = reports;
-        this.interval = interval;
-        this.throttle = throttle;
+        this.disk = disk;
+        this.file = file;
+        this.pace = pace;
+        this.clock = clock;
         this.nanoTime = nanoTime;
+        this.saved = ScrubProgress.read(disk, file);
+        this.savedNanos = nanoTime.getAsLong();
     }
 
-    /** Verifies at most one replica. Returns the delay before the next run. */
-    Duration run(Supplier<MetadataImage> images) {
-        Optional<PartitionReplica> due =
-                poll(images.get()).stream().filter(this::isDue).findFirst();
-        due.ifPresent(replica -> verify(replica, images));
-        return due.isPresent() ? Duration.ZERO : POLL_INTERVAL;
+    /** Reads at most one segment. Returns the delay before the next run. */
+    Duration run() {
+        Collection<PartitionReplica> open = replicas.get();
+        if (open.size() != scrubs.size() || !scrubs.keySet().containsAll(open)) {
+            scrubs.keySet().retainAll(Set.copyOf(open));
+            open.forEach(replica -> scrubs.computeIfAbsent(replica, this::resume));
+        }
+        long nowMs = clock.millis();
+        Optional<Scrub> next = scrubs.values().stream()
+                .filter(scrub -> isDue(scrub, nowMs))
+                .min(Comparator.comparing((Scrub scrub) -> scrub.wanted == null)
+                        .thenComparing(scrub -> !scrub.progress.inProgress())
+                        .thenComparing(scrub -> scrub.progress.checkedMs()));
+        boolean advanced = next.isPresent() && advance(next.get(), nowMs);
+        if (nanoTime.getAsLong() - savedNanos >= SAVE_INTERVAL.toNanos()) {
+            save();
+        }
+        return advanced ? Duration.ZERO : POLL_INTERVAL;
     }
 
-    /** Reports the damage that is known, and returns the open replicas. */
-    private Set<PartitionReplica> poll(MetadataImage image) {
-        polledNanos = nanoTime.getAsLong();
-        Set<PartitionReplica> open = new LinkedHashSet<>(replicas.get());
-        verifiedAt.keySet().retainAll(open);
-        damaged.keySet().retainAll(open);
-        // A replica whose files were replaced is verified again.
-        damaged.keySet()
-                .removeIf(replica ->
-                        replica.hasUnverifiedFiles() && replica.damage().isEmpty());
-        reportedAt.keySet().retainAll(open);
-        open.forEach(replica -> replica.damage().ifPresent(found -> markDamaged(replica, found, image)));
-        damaged.keySet().forEach(replica -> report(replica, image));
-        return open;
+    private Scrub resume(PartitionReplica replica) {
+        var scrub = new Scrub(replica, saved.getOrDefault(replica.id().asUuid(), ScrubProgress.of(clock.millis())));
+        if (scrub.progress.inProgress()) {
+            scrub.files = replica.repair().inspection();
+        }
+        replica.repair().suspect(scrub.progress.damagedOffset());
+        return scrub;
     }
 
-    /** What is wrong with each damaged replica. */
-    Map<PartitionId, String> damage() {
-        Map<PartitionId, String> all = new HashMap<>();
-        damaged.forEach((replica, found) -> all.put(replica.id(), found));
-        return all;
+    private boolean isDue(Scrub scrub, long nowMs) {
+        // The absolute value keeps a clock that was set back from postponing the scrub.
+        return scrub.wanted != null
+                || (!pace.interval().isZero()
+                        && (scrub.progress.inProgress()
+                                || scrub.hasNewFiles()
+                                || Math.abs(nowMs - scrub.progress.checkedMs())
+                                        >= pace.interval().toMillis()));
     }
 
-    private boolean isDue(PartitionReplica replica) {
-        Long last = verifiedAt.get(replica);
-        return !interval.isZero()
-                && !damaged.containsKey(replica)
-                && (last == null || replica.hasUnverifiedFiles() || nanoTime.getAsLong() - last >= interval.toNanos());
-    }
-
-    private void verify(PartitionReplica replica, Supplier<MetadataImage> images) {
-        MetadataImage image = images.get();
+    /** Returns false if the segment could not be read. */
+    private boolean advance(Scrub scrub, long nowMs) {
+        Long wanted = scrub.wanted;
+        boolean leads = isReadyLeader(scrub.replica);
+        if (!scrub.progress.inProgress()
+                || scrub.hasNewFiles()
+                || (wanted != null && leads && !isAtOrAfter(scrub.leaderPassNanos, wanted))) {
+            scrub.verifiedNanos = scrub.hasNewFiles() ? null : scrub.verifiedNanos;
+            scrub.files = scrub.replica.repair().inspection();
+            scrub.progress = scrub.progress.begin(nowMs);
+            scrub.leaderPassNanos = leads ? Long.valueOf(nanoTime.getAsLong()) : null;
+        }
+        long next;
         try {
-            replica.verify(bytes -> {
-                // A large replica takes hours, and the damage that consumers meet must not wait for it.
-                if (nanoTime.getAsLong() - polledNanos >= POLL_INTERVAL.toNanos()) {
-                    poll(images.get());
-                }
-                return throttle.acquire(bytes);
-            });
-        } catch (CorruptLogException e) {
-            markDamaged(replica, String.valueOf(e.getMessage()), image);
+            next = scrub.replica.repair().scrub(scrub.progress.offset(), wanted == null ? throttle() : pace.urgent());
         } catch (IOException | RuntimeException e) {
-            LOG.info("cannot scrub the replica of {}: {}", image.nameOf(replica.id()), e.toString());
+            LOG.info("cannot scrub the replica of {}: {}", scrub.replica.id(), e.toString());
+            // The pass begins again in its turn, so that this replica does not hold up the others.
+            scrub.progress =
+                    new ScrubProgress(scrub.progress.checkedMs(), nowMs, ScrubProgress.NONE, ScrubProgress.NONE);
+            scrub.wanted = null;
+            return false;
         }
-        verifiedAt.put(replica, nanoTime.getAsLong());
+        scrub.progress = next == LogInspection.END ? scrub.progress.finish() : scrub.progress.at(next);
+        if (next == LogInspection.END) {
+            scrub.verifiedNanos = scrub.leaderPassNanos;
+            scrub.wanted = null;
+        }
+        return true;
     }
 
-    private void markDamaged(PartitionReplica replica, String found, MetadataImage image) {
-        if (damaged.putIfAbsent(replica, found) == null) {
-            LOG.error("the replica of {} on this node is damaged: {}", image.nameOf(replica.id()), found);
-        }
+    private IoThrottle throttle() {
+        long bytes = scrubs.keySet().stream()
+                .mapToLong(replica -> replica.bytesFrom(0))
+                .sum();
+        double needed = 2_000.0 * bytes / Math.max(1, pace.interval().toMillis());
+        double speedUp = Math.max(1, needed / MIN_BYTES_PER_SECOND);
+        return read -> pace.throttle().acquire((long) Math.ceil(read / speedUp));
+    }
+
+    private static boolean isReadyLeader(PartitionReplica replica) {
+        return replica.status().filter(PartitionReplica.Status::writable).isPresent();
+    }
+
+    private static boolean isAtOrAfter(@Nullable Long nanos, long sinceNanos) {
+        return nanos != null && nanos - sinceNanos >= 0;
     }
 
     /**
-     * Requests a rebuild of a damaged replica. The request is repeated until the replica is replaced; the metadata
-     * group and the partition's leader decide when that is possible.
+     * Whether a complete pass over the replica has begun within {@code maxAge}, while it led. It has then read every record that was
+     * committed {@code maxAge} ago, and its {@link LogInspection} has all the damage. If not, such a pass is made next.
      */
-    private void report(PartitionReplica replica, MetadataImage image) {
-        long now = nanoTime.getAsLong();
-        PartitionId id = replica.id();
-        Long last = reportedAt.get(replica);
-        boolean justReported = last != null && now - last < REPORT_INTERVAL.toNanos();
-        boolean replicated = image.topic(id.topicId())
-                .filter(topic ->
-                        topic.partitions().get(id.partition()).replicas().size() > 1)
-                .isPresent();
-        if (!justReported
-                && replicated
-                && image.membership()
-                        .reassignment(id)
-                        .filter(step -> !step.shrinksTo(nodeId))
-                        .isEmpty()) {
-            reportedAt.put(replica, now);
-            reports.accept(Commands.rebuildReplica(id, nodeId));
+    boolean verifyAsLeader(PartitionReplica replica, Duration maxAge) {
+        Scrub scrub = scrubs.get(replica);
+        if (scrub == null || !isReadyLeader(replica)) {
+            return false;
         }
+        long sinceNanos = nanoTime.getAsLong() - maxAge.toNanos();
+        if (isAtOrAfter(scrub.verifiedNanos, sinceNanos) && !scrub.hasNewFiles()) {
+            return !replica.repair().inspection().hasSuspects();
+        }
+        if (scrub.wanted == null) {
+            scrub.wanted = sinceNanos;
+        }
+        return false;
     }
 
-    /** Reports the damaged replicas that are not being rebuilt. Thread-safe. */
-    List<StatusNotice> notices(MetadataImage image) {
-        return damage().entrySet().stream()
-                .filter(found -> image.membership()
-                        .reassignment(found.getKey())
-                        .filter(step -> step.isRebuild() && step.involves(nodeId))
-                        .isEmpty())
-                .map(found -> new StatusNotice(
-                        ErrorCode.STORAGE_FAILED,
-                        "the replica of " + image.nameOf(found.getKey()) + " on node " + nodeId + " is damaged: "
-                                + found.getValue(),
-                        "check the disk. The replica is rebuilt if the partition has others; see the progress: raftlog partition list",
-                        Severity.PROBLEM))
-                .toList();
+    /** The time since the data was checked that has waited longest. */
+    Duration oldestUnchecked() {
+        long nowMs = clock.millis();
+        return Duration.ofMillis(scrubs.values().stream()
+                .mapToLong(scrub -> nowMs - scrub.progress.checkedMs())
+                .reduce(0, Math::max));
+    }
+
+    /** Writes the progress if it has changed. */
+    void save() {
+        savedNanos = nanoTime.getAsLong();
+        Map<UUID, ScrubProgress> all = new HashMap<>();
+        scrubs.forEach((replica, scrub) -> all.put(
+                replica.id().asUuid(),
+                scrub.progress.damagedAt(replica.repair().inspection().damagedOffsets().asRanges().stream()
+                        .mapToLong(Range::lowerEndpoint)
+                        .findFirst()
+                        .orElse(ScrubProgress.NONE))));
+        try {
+            if (!all.isEmpty() && !all.equals(saved)) {
+                ScrubProgress.write(disk, file, all);
+                saved = all;
+            }
+        } catch (IOException e) {
+            LOG.info("cannot save the progress of the scrub: {}", e.toString());
+        }
     }
 }

@@ -3,6 +3,7 @@ package io.raftlog.broker.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.ImmutableRangeSet;
 import io.raftlog.broker.access.AclAuthorizer;
 import io.raftlog.broker.access.Audit;
 import io.raftlog.broker.access.AuditLog;
@@ -241,6 +242,8 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         configCapacity,
                         Audit.NONE),
                 new CompactionHandler(metadata, id -> Optional.empty(), () -> {}, clock),
+                new SkipHandler(
+                        (id, offsets, apply, force) -> CompletableFuture.completedFuture(ImmutableRangeSet.of())),
                 membership(),
                 new RecoveryHandler(
                         "test",

@@ -3,6 +3,7 @@ package io.raftlog.log.compaction;
 import io.raftlog.log.BatchCursor;
 import io.raftlog.log.BatchReader;
 import io.raftlog.log.CleaningStoppedException;
+import io.raftlog.log.CompactionMark;
 import io.raftlog.log.CompactionProgress;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.RemovedTombstones;
@@ -67,7 +68,7 @@ public final class LogCleaner {
 
     /** Reads the log's compaction progress from disk. */
     public static CompactionProgress progressOf(PartitionLog log) throws IOException {
-        CompactionProgress saved = new CompactionMark(log).read();
+        CompactionProgress saved = CompactionMark.read(log.disk(), log.directory());
         return saved.firstDirtyOffset() > log.endOffset() ? CompactionProgress.NONE : saved;
     }
 
@@ -106,7 +107,7 @@ public final class LogCleaner {
         CompactionProgress after = new CompactionProgress(keysEnd, cleaning.earliestDeleteHorizonMs());
         if (!after.equals(before)) {
             RemovedTombstones.raise(log, 0);
-            new CompactionMark(log).write(after);
+            CompactionMark.write(log, after);
         }
         return new CleaningResult(
                 after,

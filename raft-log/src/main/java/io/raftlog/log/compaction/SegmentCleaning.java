@@ -2,6 +2,7 @@ package io.raftlog.log.compaction;
 
 import io.raftlog.log.BatchCursor;
 import io.raftlog.log.BatchReader;
+import io.raftlog.log.CleanedFile;
 import io.raftlog.log.CleaningStoppedException;
 import io.raftlog.log.CompactionProgress;
 import io.raftlog.log.PartitionLog;

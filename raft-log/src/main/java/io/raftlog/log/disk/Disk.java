@@ -53,6 +53,14 @@ public interface Disk {
     /** Opens an existing file for reading and writing. */
     DiskFile open(Path file) throws IOException;
 
+    /**
+     * Opens an existing file for reads from the device, which show what would be there after a power cut. They use the page cache only if the
+     * file system cannot bypass it.
+     */
+    default DiskFile openUncached(Path file) throws IOException {
+        return open(file);
+    }
+
     /** Renames a file and replaces an existing one. Durable with the next {@link #syncDirectory}. */
     void rename(Path from, Path to) throws IOException;
 

@@ -12,7 +12,7 @@ import java.util.List;
  *
  * <p>Thread-safe. An interrupt of the calling thread neither aborts the operation nor closes the file.
  */
-public interface DiskFile extends Closeable {
+public interface DiskFile extends ReadableFile, Closeable {
     int COPY_BUFFER_BYTES = 64 * 1024;
 
     long size() throws IOException;
@@ -22,14 +22,8 @@ public interface DiskFile extends Closeable {
      */
     void write(List<ByteBuffer> buffers, long position) throws IOException;
 
-    /** Reads until {@code target} is full or the file ends; returns the number of bytes read. */
-    int read(ByteBuffer target, long position) throws IOException;
-
     /** Enables zero copy for {@link #transferTo}. Must be called before the file is renamed or deleted. Idempotent. */
     default void prepareTransfer() throws IOException {}
-
-    /** Loads bytes into the page cache, so that {@link #transferTo} does not wait for the disk. */
-    default void prefetch(long position, long count) throws IOException {}
 
     /**
      * Sends a range of bytes. The range must lie within the file.

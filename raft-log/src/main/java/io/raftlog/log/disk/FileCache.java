@@ -135,6 +135,26 @@ public final class FileCache {
             return disk.open(sibling);
         }
 
+        /** Like {@link #openSibling}, for this file itself; see {@link Disk#openUncached}. */
+        public DiskFile openUncached() throws IOException {
+            requireAttached();
+            // Opening reads from the device, so it must not hold the lock that other readers need.
+            DiskFile opened = disk.openUncached(path);
+            try {
+                requireAttached();
+                return opened;
+            } catch (FileGoneException e) {
+                opened.close();
+                throw e;
+            }
+        }
+
+        private synchronized void requireAttached() throws FileGoneException {
+            if (detached) {
+                throw new FileGoneException(path);
+            }
+        }
+
         @Override
         public long size() throws IOException {
             return run(DiskFile::size);
@@ -143,14 +163,6 @@ public final class FileCache {
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
             return (int) run(open -> open.read(target, position));
-        }
-
-        @Override
-        public void prefetch(long position, long count) throws IOException {
-            run(open -> {
-                open.prefetch(position, count);
-                return 0;
-            });
         }
 
         @Override

@@ -70,6 +70,11 @@ public final class LocalDisk implements Disk {
     }
 
     @Override
+    public DiskFile openUncached(Path file) throws IOException {
+        return LocalFile.uncached(file, onForce);
+    }
+
+    @Override
     public void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
     }

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.ExecutionException;
@@ -34,11 +35,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class LocalFile implements DiskFile {
     private static final ExecutorService CALLER = new CallingThread();
-    private static final Path DEV_NULL = Path.of("/dev/null");
+
+    /** O_DIRECT. Empty if the runtime lacks the module {@code jdk.unsupported}. */
+    private static final Optional<OpenOption> DIRECT = directOption();
 
     private final Path path;
     private final LongConsumer onForce;
     private final AsynchronousFileChannel channel;
+
+    /** Reads begin and end at multiples of this. */
+    private final int alignment;
     /**
      * A second channel for zero-copy sends, which only a {@code FileChannel} supports. If an interrupt closes it, later
      * sends copy the bytes.
@@ -53,6 +59,35 @@ final class LocalFile implements DiskFile {
         this.path = path;
         this.onForce = onForce;
         this.channel = AsynchronousFileChannel.open(path, options, CALLER);
+        this.alignment = DIRECT.filter(options::contains).isPresent() ? StagingBuffers.ALIGNMENT : 1;
+    }
+
+    /** See {@link Disk#openUncached}. */
+    static LocalFile uncached(Path path, LongConsumer onForce) throws IOException {
+        if (DIRECT.isPresent()) {
+            LocalFile file = null;
+            try {
+                file = new LocalFile(path, onForce, DIRECT.get());
+                // Some file systems refuse O_DIRECT when a file is opened, and others when it is read.
+                file.read(ByteBuffer.allocate(1), 0);
+                return file;
+            } catch (IOException | UnsupportedOperationException refused) {
+                if (file != null) {
+                    file.close();
+                }
+            }
+        }
+        return new LocalFile(path, onForce);
+    }
+
+    private static Optional<OpenOption> directOption() {
+        try {
+            return Optional.of((OpenOption) Class.forName("com.sun.nio.file.ExtendedOpenOption")
+                    .getField("DIRECT")
+                    .get(null));
+        } catch (ReflectiveOperationException absent) {
+            return Optional.empty();
+        }
     }
 
     @Override
@@ -113,40 +148,29 @@ final class LocalFile implements DiskFile {
         return sent;
     }
 
-    /** Transfers the bytes to /dev/null, which fills the page cache without copying. */
-    @Override
-    public void prefetch(long position, long count) throws IOException {
-        FileChannel open = transferChannel;
-        if (open == null || !open.isOpen()) {
-            return;
-        }
-        try (FileChannel devNull = FileChannel.open(DEV_NULL, StandardOpenOption.WRITE)) {
-            long done = 0;
-            for (long sent = 1; sent > 0 && done < count; done += sent) {
-                try {
-                    sent = open.transferTo(position + done, count - done, devNull);
-                } catch (IOException e) {
-                    throw readFailure(e, position + done);
-                }
-            }
-        }
-    }
-
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
+        int start = target.position();
+        if (target.isDirect() && alignment == 1) {
+            while (target.hasRemaining() && readOnce(target, position + target.position() - start) >= 0) {
+                // The read has advanced the target.
+            }
+            return target.position() - start;
+        }
         ByteBuffer staging = StagingBuffers.acquire();
         try {
-            int total = 0;
             while (target.hasRemaining()) {
-                staging.clear().limit(Math.min(staging.capacity(), target.remaining()));
-                int count = readOnce(staging, position + total);
-                if (count < 0) {
+                long at = position + target.position() - start;
+                int skipped = (int) (at % alignment);
+                long wanted = (long) skipped + target.remaining();
+                staging.clear().limit((int) Math.min(staging.capacity(), wanted + Math.floorMod(-wanted, alignment)));
+                int count = readOnce(staging, at - skipped);
+                if (count <= skipped) {
                     break;
                 }
-                target.put(staging.flip());
-                total += count;
+                target.put(staging.limit((int) Math.min(count, wanted)).position(skipped));
             }
-            return total;
+            return target.position() - start;
         } finally {
             StagingBuffers.release(staging);
         }

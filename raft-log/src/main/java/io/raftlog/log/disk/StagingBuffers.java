@@ -8,7 +8,11 @@ import java.util.concurrent.ArrayBlockingQueue;
  *
  * <p>Thread-safe.
  */
-final class StagingBuffers {
+public final class StagingBuffers {
+
+    /** The buffers' addresses and sizes are multiples of this, as O_DIRECT requires. */
+    static final int ALIGNMENT = 4 << 10;
+
     private static final int BUFFER_BYTES = 256 * 1024;
     private static final int MAX_IDLE = 16;
 
@@ -17,12 +21,14 @@ final class StagingBuffers {
     private StagingBuffers() {}
 
     /** Returns a cleared buffer from the pool, or allocates one if the pool is empty. */
-    static ByteBuffer acquire() {
+    public static ByteBuffer acquire() {
         ByteBuffer idle = IDLE.poll();
-        return idle == null ? ByteBuffer.allocateDirect(BUFFER_BYTES) : idle.clear();
+        return idle == null
+                ? ByteBuffer.allocateDirect(BUFFER_BYTES + ALIGNMENT - 1).alignedSlice(ALIGNMENT)
+                : idle.clear();
     }
 
-    static void release(ByteBuffer buffer) {
+    public static void release(ByteBuffer buffer) {
         // If the pool is full, the buffer is left to the garbage collector.
         IDLE.offer(buffer);
     }

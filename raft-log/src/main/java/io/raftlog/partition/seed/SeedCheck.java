@@ -10,7 +10,7 @@ public interface SeedCheck {
     /**
      * @param wanted polled during the check, which is cancelled when it returns false
      * @throws SeedUnavailableException if the check was cancelled; the files may still be valid
-     * @throws IOException if the files cannot be opened as a replica, are damaged, or do not match the manifest
+     * @throws IOException if the files cannot be opened as a replica, or do not match the manifest
      */
     void check(Path directory, SeedManifest manifest, BooleanSupplier wanted) throws IOException;
 }

@@ -43,7 +43,7 @@ final class SeedDownload {
      * Downloads the whole seed.
      *
      * @param atLeastIndex a seed that ends before this entry is rejected
-     * @param wanted polled between chunks and batches; the attempt stops when it returns false
+     * @param wanted polled between chunks and segments; the attempt stops when it returns false
      */
     EntryPosition run(SeedSource.Session session, long atLeastIndex, BooleanSupplier wanted) throws IOException {
         SeedManifest manifest = session.manifest();

@@ -17,7 +17,7 @@ import java.util.Optional;
  *   UUID   UUID.seed (complete)                 nothing has happened
  *          UUID.seed (complete)  UUID.replaced  recover() completes the installation
  *   UUID                         UUID.replaced  recover() completes the installation
- *   UUID                                        done
+ *   UUID                                        done; the old files are retired, see {@link Retirement}
  * </pre>
  *
  * Each step is durable before the next. A seed that has only the tail of the log gets the replica's earlier segments
@@ -83,7 +83,7 @@ public final class SeedInstallation {
             return;
         }
         if (Files.isDirectory(replica)) {
-            discard(replaced());
+            retireReplaced();
         } else if (completed().isPresent()) {
             moveIntoPlace();
         } else {
@@ -96,7 +96,14 @@ public final class SeedInstallation {
         LogSplice.join(disk, replaced(), incoming());
         disk.rename(incoming(), replica);
         disk.syncDirectory(parent());
-        discard(replaced());
+        retireReplaced();
+    }
+
+    /** Takes away the files that a seed has replaced, if there are any. The seed may have damaged batches that are intact in them. */
+    public void retireReplaced() throws IOException {
+        if (!Retirement.retire(disk, replaced(), replica)) {
+            discard(replaced());
+        }
     }
 
     /** The last Raft entry included in the complete seed; empty if there is none. */

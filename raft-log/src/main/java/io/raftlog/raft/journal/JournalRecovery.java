@@ -149,7 +149,8 @@ public final class JournalRecovery {
      *
      * @param checkpoint the last index that the state machine's checkpoint includes
      * @param committed an index that is known to be committed and flushed. Up to it the data is immutable, so only its
-     *     presence is checked. After it, a crash may have left the data of truncated entries, so CRCs are checked too
+     *     presence is checked. After it, a crash may have left the data of truncated entries, so CRCs are checked too. The maximum
+     *     if it is unknown
      */
     public Recovered recover(SavedLog saved, ReplicaFiles files, long checkpoint, long committed) throws IOException {
         var later = new TreeMap<>(records.getOrDefault(saved.id(), Collections.emptyNavigableMap())
@@ -169,6 +170,10 @@ public final class JournalRecovery {
             if (entry.hasStateMachineLogEntry() && entry.getIndex() > checkpoint) {
                 Depth depth = entry.getIndex() <= committed ? Depth.EXTENT : Depth.CONTENT;
                 problem = checkData(entry, source, files, depth);
+                boolean knownCommitted = entry.getIndex() <= committed && committed != Long.MAX_VALUE;
+                if (problem.isPresent() && files.salvage(commandOf(entry), knownCommitted)) {
+                    problem = Optional.empty();
+                }
             }
             if (problem.isPresent()) {
                 damage = Optional.of(SavedLog.positionOf(entry) + ": " + problem.get());
@@ -205,7 +210,7 @@ public final class JournalRecovery {
     private Optional<String> checkData(LogEntryProto entry, Optional<Found> source, ReplicaFiles files, Depth depth)
             throws IOException {
         EntryPosition position = SavedLog.positionOf(entry);
-        ByteBuffer command = entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer();
+        ByteBuffer command = commandOf(entry);
         Optional<String> problem = files.problemWith(position, command.duplicate(), depth);
         Optional<ByteBuffer> data = problem.isPresent() && source.isPresent() ? dataOf(source.get()) : Optional.empty();
         if (data.isEmpty()) {
@@ -213,6 +218,10 @@ public final class JournalRecovery {
         }
         files.restore(command.duplicate(), data.get());
         return files.problemWith(position, command, Depth.CONTENT);
+    }
+
+    private static ByteBuffer commandOf(LogEntryProto entry) {
+        return entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer();
     }
 
     private Optional<ByteBuffer> dataOf(Found found) throws IOException {

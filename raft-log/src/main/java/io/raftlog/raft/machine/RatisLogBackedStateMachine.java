@@ -22,7 +22,6 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
@@ -203,11 +202,6 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
             fromDisk.complete(Bytes.share(machine.read(
                     position, Bytes.buffer(entry.getStateMachineLogEntry().getLogData()))));
         } catch (DamagedEntryException e) {
-            // Report corruption only if the entry is still in the log: a deposed leader's appender may read a truncated
-            // entry.
-            if (group().holds(TermIndex.valueOf(entry))) {
-                machine.damaged(String.valueOf(e.getMessage()));
-            }
             fromDisk.completeExceptionally(e);
         }
     }

@@ -118,11 +118,6 @@ public final class RatisGroup implements RaftGroupHandle {
         return start == RaftLog.INVALID_LOG_INDEX ? 0 : log.getNextIndex() - start;
     }
 
-    /** Whether this entry is still in this replica's Raft log, and was not replaced by another. */
-    public boolean holds(TermIndex entry) {
-        return entry.equals(openDivision().getRaftLog().getTermIndex(entry.getIndex()));
-    }
-
     /** Whether this node may have been removed from the group, which would explain why the group closed. */
     public boolean wasRemoved() {
         return wasRemoved(server, openDivision());

@@ -35,14 +35,14 @@ class SeedInstallationTest {
             assertThat(installed).as("killed at step %d", steps).isIn("old", "new");
             if (installed.equals("new")) {
                 assertThat(SeedMarker.read(new LocalDisk(), replica)).contains(POSITION);
-                assertThat(names(partitions)).containsExactly("replica");
+                assertOldFilesAreRetired(partitions);
                 assertThat(Files.exists(replica.resolve("durable.mark"))).isFalse();
             } else {
                 // Nothing is lost: the seed is still there and can be installed.
                 new SeedInstallation(new LocalDisk(), replica).install();
                 assertThat(Files.readString(replica.resolve("00000000000000000000.log")))
                         .isEqualTo("new");
-                assertThat(names(partitions)).containsExactly("replica");
+                assertOldFilesAreRetired(partitions);
             }
             if (done) {
                 assertThat(steps).isGreaterThan(4);
@@ -76,6 +76,14 @@ class SeedInstallationTest {
 
         assertThat(Files.readString(replica.resolve("00000000000000000000.log")))
                 .isEqualTo("old");
+    }
+
+    private static void assertOldFilesAreRetired(Path partitions) throws IOException {
+        List<String> names = names(partitions);
+        assertThat(names).hasSize(2).startsWith("replica");
+        assertThat(Retirement.replicaOf(names.get(1))).contains("replica");
+        assertThat(partitions.resolve(names.get(1)).resolve("00000000000000000000.log"))
+                .hasContent("old");
     }
 
     private static boolean attempt(CrashingDisk disk, Path replica) throws IOException {

@@ -6,6 +6,7 @@ import static io.raftlog.raft.gate.CorruptionTableTest.Outcome.QUARANTINED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.raft.ReplicaHistory;
+import io.raftlog.raft.journal.Journal;
 import io.raftlog.raft.journal.VoteFile;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a damaged replica either opens with all acknowledged entries or is quarantined.
@@ -119,14 +121,15 @@ class CorruptionTableTest {
                 new Row("Ratis' directory deleted", files -> files.delete(files.current()), INTACT),
                 new Row("Raft log's directory deleted", files -> files.delete(files.group()), QUARANTINED),
                 new Row("partition's directory deleted", files -> files.delete(files.partition()), QUARANTINED),
-                new Row("newest records cut", files -> files.truncate(files.records(), 200), INTACT, QUARANTINED),
+                new Row("newest records cut", files -> files.truncate(files.records(), 200), INTACT, FOUND_WHEN_READ),
                 new Row(
                         "newest records cut, and the journal deleted",
                         files -> {
                             files.truncate(files.records(), 200);
                             Files.delete(files.journal());
                         },
-                        QUARANTINED),
+                        QUARANTINED,
+                        FOUND_WHEN_READ),
                 new Row(
                         "one bit in the newest records",
                         files -> files.flip(files.records(), 200),
@@ -179,6 +182,32 @@ class CorruptionTableTest {
             partition.append("one more");
             return INTACT;
         }
+    }
+
+    /** Large batches are not in the journal, so the segment has their only copy on this node. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 10, 200})
+    void aDamagedBatchAfterTheCheckpointDoesNotCutOffTheLaterOnes(int position) throws Exception {
+        Path live = directory.resolve("live");
+        var files = new ReplicaFiles(directory.resolve("killed"));
+        try (var partition = new LonePartition(live)) {
+            partition.start(ReplicaHistory.UNKNOWN);
+            for (int i = 0; i < 3; i++) {
+                partition.append("x".repeat(2 * Journal.MAX_DATA_BYTES));
+            }
+            partition.awaitMark();
+            LonePartition.copy(live, files.directory());
+        }
+        files.flip(files.records(), position);
+        byte[] damaged = Files.readAllBytes(files.records());
+
+        try (var partition = new LonePartition(files.directory())) {
+            assertThat(partition.start(ReplicaHistory.UNKNOWN)).isEmpty();
+            partition.append("one more");
+            assertThat(partition.findsDamage()).isTrue();
+        }
+
+        assertThat(Files.readAllBytes(files.records())).startsWith(damaged);
     }
 
     @Test

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.StoredBatches;
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.FetchResult;
@@ -138,7 +139,15 @@ final class LonePartition implements AutoCloseable {
 
     /** Whether a reader that checks CRCs, as the client does, finds damage. */
     boolean findsDamage() {
-        return batches().stream().anyMatch(batch -> !batch.crcMatches());
+        try {
+            batches();
+            return false;
+        } catch (UncheckedIOException e) {
+            if (e.getCause() instanceof CorruptLogException) {
+                return true;
+            }
+            throw e;
+        }
     }
 
     private List<RecordBatch> batches() {

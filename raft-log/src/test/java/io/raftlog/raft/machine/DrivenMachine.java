@@ -24,7 +24,6 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
@@ -52,8 +51,6 @@ final class DrivenMachine {
 
     /** The next entry to send to each follower; null if this replica does not lead. */
     volatile long @Nullable [] followersNext;
-    /** The last entry of the Raft log. Entries after it, or with another term, are not in the log. */
-    volatile TermIndex lastInLog = TermIndex.valueOf(TERM, Long.MAX_VALUE);
 
     /** @param checkpointer the checkpointer, whose periodic checks the test runs itself */
     DrivenMachine(Path directory, LogBackedStateMachine machine, Checkpointer checkpointer, AtomicLong unreplicated)
@@ -73,6 +70,7 @@ final class DrivenMachine {
         var journal = new Journal(new LocalDisk(), root.resolve("journal"), 1 << 20, threads, none);
         ratis = new RatisLogBackedStateMachine(
                 machine,
+                new LocalDisk(),
                 Marks.open(root),
                 (data, unused) -> ReplicaLog.open(new LocalDisk(), root, journal, data),
                 none,
@@ -147,8 +145,6 @@ final class DrivenMachine {
         return stub(RaftLog.class, (proxy, method, args) -> switch (method.getName()) {
             case "getStartIndex" -> RaftLog.INVALID_LOG_INDEX;
             case "get" -> null;
-            case "getTermIndex" ->
-                (long) args[0] <= lastInLog.getIndex() ? TermIndex.valueOf(lastInLog.getTerm(), (long) args[0]) : null;
             default -> throw new UnsupportedOperationException(method.getName());
         });
     }

@@ -13,10 +13,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -143,27 +141,12 @@ class RatisLogBackedStateMachineTest {
     }
 
     @Test
-    void damagedDataIsNotReturnedAndIsReportedToTheStateMachine() throws Exception {
+    void damagedDataIsNotReturned() throws Exception {
         var files = new Files();
         var machine = new DrivenMachine(folder, files, checkpointer, unreplicated);
         files.unreadable = new DamagedEntryException("a bit");
 
         assertThat(machine.read(5)).isCompletedExceptionally();
-        assertThat(files.damage).containsExactly("a bit");
-    }
-
-    @Test
-    void aTruncatedEntryIsNotReportedAsDamaged() throws Exception {
-        var files = new Files();
-        var machine = new DrivenMachine(folder, files, checkpointer, unreplicated);
-        files.unreadable = new DamagedEntryException("another entry's");
-        machine.lastInLog = TermIndex.valueOf(DrivenMachine.TERM, 4);
-
-        assertThat(machine.read(5)).isCompletedExceptionally();
-        machine.lastInLog = TermIndex.valueOf(DrivenMachine.TERM + 1, 5);
-        assertThat(machine.read(5)).isCompletedExceptionally();
-
-        assertThat(files.damage).isEmpty();
     }
 
     @Test
@@ -194,7 +177,6 @@ class RatisLogBackedStateMachineTest {
         private volatile Runnable duringFlush = () -> {};
         private volatile long onDisk = Long.MAX_VALUE;
         private volatile @Nullable DamagedEntryException unreadable;
-        private final List<String> damage = new CopyOnWriteArrayList<>();
         private boolean leads;
 
         @Override
@@ -221,11 +203,6 @@ class RatisLogBackedStateMachineTest {
                 throw damaged;
             }
             return List.of(FROM_DISK.asReadOnlyByteBuffer());
-        }
-
-        @Override
-        public void damaged(String reason) {
-            damage.add(reason);
         }
     }
 }

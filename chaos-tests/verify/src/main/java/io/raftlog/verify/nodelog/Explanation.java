@@ -47,7 +47,7 @@ enum Explanation {
      * for another replica.
      */
     DAMAGE_FOUND_BY_READING(
-            "io.raftlog.broker.storage.ReplicaScrubber",
+            "io.raftlog.broker.storage.ReplicaRepairer",
             "the replica of \\S+ on this node is damaged: (\\S+\\.log at byte \\d+: .*"
                     + "|the batch at offset \\d+ of \\S+ does not match its Raft entry)",
             "",

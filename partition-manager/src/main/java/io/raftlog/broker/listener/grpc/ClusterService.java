@@ -80,6 +80,11 @@ final class ClusterService {
                 (caller, request) ->
                         CompletableFuture.completedFuture(handlers.compaction().handle(request)));
         endpoints.unary(
+                ClusterGrpc.getSkipLostRecordsMethod(),
+                request -> List.of(DELETE.topic(
+                        Protos.uuid("topic_id", request.getPartition().getTopicId()))),
+                (caller, request) -> handlers.skip().handle(request));
+        endpoints.unary(
                 ClusterGrpc.getMoveReplicasMethod(),
                 request -> List.of(ALTER.cluster()),
                 (caller, request) -> handlers.membership()

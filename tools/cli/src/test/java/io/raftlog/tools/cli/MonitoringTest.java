@@ -58,6 +58,8 @@ class MonitoringTest {
             "moves_paused",
             "replicas",
             "replicas_quarantined",
+            "replicas_damaged",
+            "scrub_age_seconds",
             "leader_changes_total",
             "peer_silence_seconds",
             "produce_bytes_total",

@@ -396,6 +396,9 @@ public final class Fetcher implements AutoCloseable {
                     checkTopic(partition, part);
                 }
                 default -> {
+                    if (failure.code() == ErrorCode.RECORDS_DAMAGED && partition.noteDamage()) {
+                        LOG.warn("{} waits for a repair: {}", partition.name, failure);
+                    }
                     if (failure.allowsIdempotentRetry()) {
                         router.metadata().refreshSoon();
                         retryLater(partition, partition.search.failed(node, failure.leader()));

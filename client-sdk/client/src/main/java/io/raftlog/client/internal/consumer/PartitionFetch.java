@@ -48,6 +48,7 @@ final class PartitionFetch {
     boolean inFlight;
     boolean stopped;
     private int invalidResponses;
+    private long damagedOffset = -1;
 
     PartitionFetch(
             TopicPartition name, CachedTopic topic, long generation, long offset, LeaderSearch search, long nowNanos) {
@@ -60,6 +61,13 @@ final class PartitionFetch {
         this.nextOffset = offset;
         this.notBeforeNanos = nowNanos;
         this.leaderOnlyUntilNanos = nowNanos;
+    }
+
+    /** Notes that the records at {@link #nextOffset} are damaged. Returns false if that was known. */
+    boolean noteDamage() {
+        boolean isNew = damagedOffset != nextOffset;
+        damagedOffset = nextOffset;
+        return isNew;
     }
 
     /** The node to fetch from; empty if no replica is known. */

@@ -1,11 +1,7 @@
 package io.raftlog.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.CrashStates;
 import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.log.disk.SimulatedDisk;
@@ -15,12 +11,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class PinnedLogTest {
+class ScrubTest {
     private static final LogSettings SETTINGS = new LogSettings(1_500, 300);
     private static final int LEADER_EPOCH = 7;
     private static final int TIME_ENTRY_BYTES = 12;
@@ -39,12 +36,12 @@ class PinnedLogTest {
     }
 
     @Test
-    void anUndamagedLogPasses() {
-        assertThatCode(() -> verify(bytes -> true)).doesNotThrowAnyException();
+    void anUndamagedLogPasses() throws IOException {
+        assertThat(scrub(bytes -> true)).isEmpty();
     }
 
     @Test
-    void verifyFindsEveryFlippedBit() throws IOException {
+    void theScrubFindsEveryFlippedBit() throws IOException {
         for (Path file : logFiles()) {
             byte[] whole = disk.contentOf(file);
 
@@ -54,30 +51,27 @@ class PinnedLogTest {
                 flipped[at] ^= (byte) (1 << at % 8);
                 disk.place(file, flipped);
 
-                assertThat(catchThrowable(() -> verify(bytes -> true)))
-                        .as("byte %d of %s", at, file)
-                        .isInstanceOf(CorruptLogException.class);
+                assertThat(scrub(bytes -> true)).as("byte %d of %s", at, file).isPresent();
             }
             disk.place(file, whole);
         }
     }
 
     @Test
-    void verifyStopsWhenTheThrottleReturnsFalse() throws IOException {
-        List<Path> files = logFiles();
-        Path last = files.get(files.size() - 1);
-        byte[] flipped = disk.contentOf(last);
+    void theScrubStopsWhenTheThrottleReturnsFalse() throws IOException {
+        Path second = logFiles().get(1);
+        byte[] flipped = disk.contentOf(second);
         flipped[flipped.length - 1] ^= 1;
-        disk.place(last, flipped);
+        disk.place(second, flipped);
         AtomicLong batches = new AtomicLong();
 
-        assertThatCode(() -> verify(bytes -> batches.incrementAndGet() < 5)).doesNotThrowAnyException();
+        assertThat(scrub(bytes -> batches.incrementAndGet() < 5)).isEmpty();
 
         assertThat(batches).hasValue(5);
     }
 
     @Test
-    void verifyFindsATimeIndexThatHadLostItsLastEntryBeforeItGotAChecksum() throws IOException {
+    void theScrubFindsATimeIndexThatHadLostItsLastEntryBeforeItGotAChecksum() throws IOException {
         try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk)) {
             Batches.appendSingly(log, 8, 50);
             Batches.append(log, Batches.batch(log.endOffset(), 50, 9_000));
@@ -97,7 +91,7 @@ class PinnedLogTest {
         IndexChecksum checksum = IndexChecksum.of(end, 0, offsets, ByteBuffer.wrap(shortened), 0);
         disk.place(files.checksum(), Batches.bytesOf(checksum.toBytes()));
 
-        assertThatThrownBy(() -> verify(bytes -> true)).hasMessageContaining("does not match the timestamps");
+        assertThat(scrub(bytes -> true)).get().asString().contains("does not match the timestamps");
     }
 
     @Test
@@ -124,10 +118,12 @@ class PinnedLogTest {
         }
     }
 
-    private void verify(IoThrottle throttle) throws IOException {
-        try (PartitionLog log = PartitionLog.open(directory, SETTINGS, disk, new CheckpointedExtent(0, end));
-                PinnedLog pinned = log.pin(end)) {
-            pinned.verify(offset -> LEADER_EPOCH, throttle);
+    /** Opening may change the files, so it gets a copy of the disk. */
+    private Optional<String> scrub(IoThrottle throttle) throws IOException {
+        SimulatedDisk copy = CrashStates.of(disk).worst();
+        try (PartitionLog log = PartitionLog.open(directory, SETTINGS, copy, new CheckpointedExtent(0, end))) {
+            log.inspection().expectEpochs(offset -> LEADER_EPOCH);
+            return Scrubs.firstProblem(log, end, throttle);
         }
     }
 

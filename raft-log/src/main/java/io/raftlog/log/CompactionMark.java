@@ -1,8 +1,7 @@
-package io.raftlog.log.compaction;
+package io.raftlog.log;
 
-import io.raftlog.log.CompactionProgress;
-import io.raftlog.log.PartitionLog;
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,20 +19,23 @@ import org.slf4j.LoggerFactory;
  *
  * The file is only an optimization: without it the whole log is compacted again, with the same result.
  */
-record CompactionMark(PartitionLog log) {
+public final class CompactionMark {
     private static final Logger LOG = LoggerFactory.getLogger(CompactionMark.class);
     private static final String NAME = CompactionProgress.FILE;
     private static final int MAGIC = 0x524C434D;
     private static final short VERSION = 1;
     private static final int BYTES = 4 + 2 + 8 + 8 + 4;
 
+    private CompactionMark() {}
+
     /** The stored progress; {@link CompactionProgress#NONE} if the file is missing, damaged or of another version. */
-    CompactionProgress read() throws IOException {
-        if (!log.disk().list(log.directory()).contains(NAME)) {
+    public static CompactionProgress read(Disk disk, Path directory) throws IOException {
+        Path path = directory.resolve(NAME);
+        if (!disk.list(directory).contains(NAME)) {
             return CompactionProgress.NONE;
         }
         ByteBuffer bytes = ByteBuffer.allocate(BYTES);
-        try (DiskFile file = log.disk().open(path())) {
+        try (DiskFile file = disk.open(path)) {
             file.read(bytes, 0);
         } catch (CorruptLogException unreadable) {
             bytes.clear();
@@ -43,14 +45,14 @@ record CompactionMark(PartitionLog log) {
                 || bytes.getInt(0) != MAGIC
                 || bytes.getShort(4) != VERSION
                 || bytes.getInt(BYTES - 4) != crcOf(bytes)) {
-            LOG.warn("{} is damaged or has another format; the log is compacted from its start again", path());
+            LOG.warn("{} is damaged or has another format; the log is compacted from its start again", path);
             return CompactionProgress.NONE;
         }
         return new CompactionProgress(bytes.getLong(6), bytes.getLong(14));
     }
 
     /** Replaces the file atomically, and returns once the new progress is durable. */
-    void write(CompactionProgress progress) throws IOException {
+    public static void write(PartitionLog log, CompactionProgress progress) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES)
                 .putInt(MAGIC)
                 .putShort(VERSION)
@@ -58,10 +60,6 @@ record CompactionMark(PartitionLog log) {
                 .putLong(progress.earliestDeleteHorizonMs());
         bytes.putInt(crcOf(bytes)).flip();
         log.replaceFile(NAME, bytes);
-    }
-
-    private Path path() {
-        return log.directory().resolve(NAME);
     }
 
     private static int crcOf(ByteBuffer bytes) {

@@ -1,0 +1,297 @@
+package io.raftlog.broker.storage;
+
+import com.google.common.collect.ImmutableRangeSet;
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.log.LogClosedException;
+import io.raftlog.log.SegmentRepair;
+import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.v1.Command;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.PartitionReplica;
+import io.raftlog.partition.ReplicaRepair;
+import io.raftlog.protocol.ErrorCode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Repairs the damage that readers and the scrub find in this node's replicas, with batches from any node that has them. What no node
+ * has is reported, and tried again until it turns up or an operator {@linkplain #skip gives it up}.
+ *
+ * <p>{@link #run} is confined to one thread. The other methods are thread-safe.
+ */
+final class ReplicaRepairer {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaRepairer.class);
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration MAX_BACKOFF = Duration.ofSeconds(8);
+
+    /** A source whose compaction lags usually catches up. Only after this many attempts is the whole replica copied instead. */
+    private static final int ATTEMPTS_BEFORE_REBUILD = 6;
+
+    private record State(DamageReport report, int attempts, long dueNanos) {}
+
+    private record Skip(
+            PartitionId id,
+            Range<Long> offsets,
+            boolean apply,
+            boolean force,
+            CompletableFuture<RangeSet<Long>> done) {}
+
+    private final int nodeId;
+    private final OpenReplicas replicas;
+    private final DataDirectory directory;
+    private final RepairPeers peers;
+    private final Supplier<MetadataImage> images;
+    private final Consumer<Command> reports;
+    private final LongSupplier nanoTime;
+
+    private final Map<PartitionReplica, State> damaged = new ConcurrentHashMap<>();
+    private final Queue<Skip> skips = new ConcurrentLinkedQueue<>();
+
+    /** @param reports receives the requests to rebuild a replica */
+    ReplicaRepairer(
+            int nodeId,
+            OpenReplicas replicas,
+            DataDirectory directory,
+            RepairPeers peers,
+            Supplier<MetadataImage> images,
+            Consumer<Command> reports,
+            LongSupplier nanoTime) {
+        this.nodeId = nodeId;
+        this.replicas = replicas;
+        this.directory = directory;
+        this.peers = peers;
+        this.images = images;
+        this.reports = reports;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Makes one attempt for each replica that is due. Returns the delay before the next run. */
+    Duration run() {
+        Collection<PartitionReplica> open = replicas.replicas();
+        if (!damaged.isEmpty()) {
+            damaged.keySet().retainAll(Set.copyOf(open));
+        }
+        for (PartitionReplica replica : open) {
+            ReplicaRepair repair = replica.repair();
+            repair.releaseUnreadableEntries();
+            State state = damaged.get(replica);
+            boolean due = state == null
+                    ? !repair.inspection().isIntact() || repair.rebuildReason().isPresent()
+                    : nanoTime.getAsLong() - state.dueNanos() >= 0
+                            || repair.inspection().hasSuspects();
+            if (due) {
+                attempt(replica, ImmutableRangeSet.of());
+            }
+        }
+        skips.removeIf(this::tryToSkip);
+        return POLL_INTERVAL;
+    }
+
+    /** Returns whether the sources were asked. If not, the reason is transient. */
+    private boolean attempt(PartitionReplica replica, RangeSet<Long> skipped) {
+        ReplicaRepair repair = replica.repair();
+        try {
+            repair.inspect();
+            Optional<String> problem = repair.inspection().firstProblem().or(repair::rebuildReason);
+            if (problem.isPresent() && !damaged.containsKey(replica)) {
+                LOG.error("the replica of {} on this node is damaged: {}", nameOf(replica), problem.get());
+                damaged.put(replica, new State(DamageReport.found(problem.get()), 0, nanoTime.getAsLong()));
+            }
+            if (problem.isEmpty()) {
+                damaged.remove(replica);
+                return true;
+            }
+            return repair(replica, skipped);
+        } catch (LogClosedException closedOrSeeded) {
+            return false;
+        } catch (IOException | RuntimeException e) {
+            String reason = e instanceof IOException ? String.valueOf(e.getMessage()) : e.toString();
+            State before = damaged.get(replica);
+            if (before == null || !before.report().failure().equals(Optional.of(reason))) {
+                LOG.warn("cannot repair the replica of {}; will retry: {}", nameOf(replica), reason);
+            }
+            retryLater(replica, (before == null ? DamageReport.found(reason) : before.report()).failed(reason));
+            return true;
+        }
+    }
+
+    private boolean repair(PartitionReplica replica, RangeSet<Long> skipped) throws IOException {
+        ReplicaRepair repair = replica.repair();
+        try (RepairPeers.Session session = peers.open(replica.id(), nodesToAsk(replica.id()))) {
+            Optional<SegmentRepair.Result> result = repair.attempt(session.sources(), skipped);
+            if (result.isEmpty()) {
+                return false;
+            }
+            Optional<String> problem = repair.inspection().firstProblem().or(repair::rebuildReason);
+            if (problem.isEmpty()) {
+                LOG.info("the replica of {} on this node is repaired", nameOf(replica));
+                damaged.remove(replica);
+                return true;
+            }
+            boolean incompatible = !result.get().incompatible().isEmpty();
+            var missing = ImmutableRangeSet.copyOf(result.get().missing());
+            int attempts = retryLater(
+                    replica,
+                    new DamageReport(
+                            problem.get(),
+                            missing,
+                            List.copyOf(session.unanswered()),
+                            !missing.isEmpty() && !incompatible && session.isAnswered(),
+                            Optional.empty()));
+            // A retired copy shows that a rebuild has not helped.
+            if (repair.rebuildReason().isPresent()
+                    || (incompatible
+                            && attempts >= ATTEMPTS_BEFORE_REBUILD
+                            && !directory.retired().containsKey(replica.id()))) {
+                requestRebuild(replica.id());
+            }
+            return true;
+        }
+    }
+
+    /** Returns the number of attempts so far. */
+    private int retryLater(PartitionReplica replica, DamageReport report) {
+        int attempts =
+                Optional.ofNullable(damaged.get(replica)).map(State::attempts).orElse(0) + 1;
+        long backoff = Math.min(MAX_BACKOFF.toNanos(), POLL_INTERVAL.toNanos() << Math.min(attempts - 1, Byte.SIZE));
+        damaged.put(replica, new State(report, attempts, nanoTime.getAsLong() + backoff));
+        return attempts;
+    }
+
+    /** The partition's replicas come first. Any other node may have a retired copy. */
+    private Set<Integer> nodesToAsk(PartitionId id) {
+        MetadataImage image = images.get();
+        Set<Integer> nodeIds = new LinkedHashSet<>(image.replicas(id));
+        nodeIds.addAll(image.nodes().keySet());
+        return nodeIds;
+    }
+
+    private void requestRebuild(PartitionId id) {
+        MetadataImage image = images.get();
+        if (image.replicas(id).size() > 1
+                && image.membership()
+                        .reassignment(id)
+                        .filter(step -> !step.shrinksTo(nodeId))
+                        .isEmpty()) {
+            reports.accept(Commands.rebuildReplica(id, nodeId));
+        }
+    }
+
+    /** See {@link LogMaintenance#skip}. The next {@link #run} does the work. */
+    CompletableFuture<RangeSet<Long>> skip(PartitionId id, Range<Long> offsets, boolean apply, boolean force) {
+        var skip = new Skip(id, offsets, apply, force, new CompletableFuture<>());
+        skips.add(skip);
+        return skip.done();
+    }
+
+    /** Returns whether the request is finished. */
+    private boolean tryToSkip(Skip skip) {
+        PartitionReplica replica = replicas.replica(skip.id()).orElse(null);
+        if (replica == null || skip.done().isDone()) {
+            skip.done().complete(ImmutableRangeSet.of());
+            return true;
+        }
+        replica.repair().suspect(skip.offsets().lowerEndpoint());
+        if (!attempt(replica, ImmutableRangeSet.of())) {
+            return false;
+        }
+        Optional<DamageReport> report = reportOf(replica);
+        RangeSet<Long> lost =
+                report.map(found -> found.missing().subRangeSet(skip.offsets())).orElse(ImmutableRangeSet.of());
+        List<Integer> unanswered = report.map(DamageReport::unanswered).orElse(List.of());
+        if (!lost.isEmpty() && !unanswered.isEmpty() && !skip.force()) {
+            return refuse(
+                    skip,
+                    ErrorCode.INVALID_REQUEST,
+                    DamageReport.nodes(unanswered) + " did not respond, and may have " + DamageReport.describe(lost)
+                            + " of " + nameOf(replica),
+                    "start the missing nodes. If their disks are lost, add --force");
+        }
+        if (skip.apply() && !lost.isEmpty()) {
+            if (!attempt(replica, lost)) {
+                return false;
+            }
+            if (lost.asRanges().stream().anyMatch(replica.repair().inspection().damagedOffsets()::intersects)) {
+                return refuse(skip, ErrorCode.STORAGE_FAILED, whyNotSkipped(replica), "see: raftlog cluster health");
+            }
+            LOG.warn(
+                    "{} of {}: no intact copy exists, and an operator has given up the records",
+                    DamageReport.describe(lost),
+                    nameOf(replica));
+        }
+        skip.done().complete(lost);
+        return true;
+    }
+
+    private String whyNotSkipped(PartitionReplica replica) {
+        return "node " + nodeId + " could not rewrite the segment of " + nameOf(replica) + ": "
+                + reportOf(replica)
+                        .flatMap(DamageReport::failure)
+                        .orElse("its last batches are not committed yet, or the offsets are only a part of the damage");
+    }
+
+    private static boolean refuse(Skip skip, ErrorCode code, String message, String hint) {
+        skip.done().completeExceptionally(new RequestException(code, message, hint));
+        return true;
+    }
+
+    private Optional<DamageReport> reportOf(PartitionReplica replica) {
+        return Optional.ofNullable(damaged.get(replica)).map(State::report);
+    }
+
+    private String nameOf(PartitionReplica replica) {
+        return images.get().nameOf(replica.id());
+    }
+
+    int damagedCount() {
+        return damaged.size();
+    }
+
+    /** The partitions that another replica should lead, because it may be able to serve what this one cannot. */
+    Set<PartitionId> betterLedElsewhere() {
+        return damaged.entrySet().stream()
+                .filter(entry -> !entry.getValue().report().noOtherIsBetter())
+                .map(entry -> entry.getKey().id())
+                .collect(Collectors.toSet());
+    }
+
+    /** Reports the damaged replicas that are not being rebuilt. */
+    List<StatusNotice> notices() {
+        MetadataImage image = images.get();
+        List<StatusNotice> notices = new ArrayList<>();
+        damaged.forEach((replica, state) -> {
+            if (image.membership()
+                    .reassignment(replica.id())
+                    .filter(step -> step.isRebuild() && step.involves(nodeId))
+                    .isEmpty()) {
+                notices.add(state.report().toNotice(image.nameOf(replica.id()), nodeId));
+            }
+        });
+        notices.sort(Comparator.comparing(StatusNotice::subject));
+        return notices;
+    }
+}

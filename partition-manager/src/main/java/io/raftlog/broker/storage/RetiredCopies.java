@@ -1,0 +1,196 @@
+package io.raftlog.broker.storage;
+
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import io.raftlog.metadata.LatestMetadata;
+import io.raftlog.metadata.MetadataImage;
+import io.raftlog.model.PartitionId;
+import io.raftlog.partition.PartitionReplica;
+import io.raftlog.partition.RetiredCopy;
+import io.raftlog.peer.v1.VerifyReplicaRequest;
+import io.raftlog.peer.v1.VerifyReplicaResponse;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.raft.PeerPort;
+import io.raftlog.record.RecordBatch;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The second half of "verify, then delete", and the only place that deletes a replica's directory with records. A {@link RetiredCopy} is
+ * deleted if its topic is, or once all of this holds:
+ *
+ * <ul>
+ *   <li>The partition's leader has read all of its own log from its disk since the copy was retired.
+ *   <li>The copy has no intact batch that is damaged there. Otherwise the leader is repaired from it first.
+ *   <li>The leader has the last record of the copy's checkpoint. Otherwise the partition has lost committed records, and the copy is
+ *       moved to {@code abandoned/}.
+ * </ul>
+ *
+ * <p>{@link #run} is confined to one thread. {@link #serve} is thread-safe.
+ */
+final class RetiredCopies {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RetiredCopies.class);
+
+    private static final PeerPort.Method<VerifyReplicaRequest, VerifyReplicaResponse> METHOD =
+            new PeerPort.Method<>("verify-replica", VerifyReplicaRequest.parser(), VerifyReplicaResponse.parser());
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
+    private static final long MAX_AGE_MS = Duration.ofDays(365).toMillis();
+
+    /** A copy that waits for its leader's verification. */
+    private static final class Waiting {
+        final long seenNanos;
+        final Optional<RetiredCopy.Committed> last;
+
+        @Nullable
+        CompletableFuture<VerifyReplicaResponse> response;
+
+        Waiting(long seenNanos, Optional<RetiredCopy.Committed> last) {
+            this.seenNanos = seenNanos;
+            this.last = last;
+        }
+    }
+
+    private final DataDirectory directory;
+    private final OpenReplicas replicas;
+    private final ReplicaScrubber scrubber;
+    private final LatestMetadata images;
+    private final PeerPort port;
+    private final Function<PartitionId, Optional<Integer>> otherLeaders;
+    private final LongSupplier nanoTime;
+
+    private final Map<RetiredCopy, Waiting> waiting = new HashMap<>();
+
+    /** @param otherLeaders the node that leads a partition, if it is another one */
+    RetiredCopies(
+            DataDirectory directory,
+            OpenReplicas replicas,
+            ReplicaScrubber scrubber,
+            LatestMetadata images,
+            PeerPort port,
+            Function<PartitionId, Optional<Integer>> otherLeaders,
+            LongSupplier nanoTime) {
+        this.directory = directory;
+        this.replicas = replicas;
+        this.scrubber = scrubber;
+        this.images = images;
+        this.port = port;
+        this.otherLeaders = otherLeaders;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Answers the nodes that have retired copies of the partitions that this node leads. */
+    PeerPort.Registration serve() {
+        return port.serveCalls(METHOD, request -> CompletableFuture.completedFuture(verify(request)));
+    }
+
+    private VerifyReplicaResponse verify(VerifyReplicaRequest request) {
+        Duration maxAge = Duration.ofMillis(Math.max(0, Math.min(MAX_AGE_MS, request.getMaxAgeMs())));
+        PartitionReplica replica = replicas.replica(PartitionId.fromUuid(ByteStrings.uuid(request.getGroupId())))
+                .filter(open -> scrubber.verifyAsLeader(open, maxAge))
+                .orElse(null);
+        if (replica == null) {
+            return VerifyReplicaResponse.getDefaultInstance();
+        }
+        var response = VerifyReplicaResponse.newBuilder()
+                .setVerified(true)
+                .setLeaderEpoch(replica.epochAt(request.getOffset(), RecordBatch.NO_LEADER_EPOCH))
+                .setLogStartOffset(replica.logStartOffset());
+        for (Range<Long> damaged :
+                replica.repair().inspection().damagedOffsets().asRanges()) {
+            response.addDamagedBuilder().setFromOffset(damaged.lowerEndpoint()).setToOffset(damaged.upperEndpoint());
+        }
+        return response.build();
+    }
+
+    /** Returns the delay before the next run. */
+    Duration run() {
+        try {
+            var retired = directory.retired();
+            waiting.keySet().retainAll(Set.copyOf(retired.values()));
+            MetadataImage image = images.latest();
+            for (var entry : retired.entries()) {
+                if (images.isTrusted()) {
+                    advance(entry.getKey(), entry.getValue(), image);
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return POLL_INTERVAL;
+    }
+
+    private void advance(PartitionId id, RetiredCopy copy, MetadataImage image) throws IOException {
+        if (image.deletedTopics().contains(id.topicId())) {
+            directory.delete(copy);
+            return;
+        }
+        Waiting state = waiting.get(copy);
+        if (state == null) {
+            state = new Waiting(nanoTime.getAsLong(), copy.lastCommitted());
+            waiting.put(copy, state);
+        }
+        CompletableFuture<VerifyReplicaResponse> pending = state.response;
+        if (pending != null && !pending.isDone()) {
+            return;
+        }
+        VerifyReplicaResponse leader = pending == null || pending.isCompletedExceptionally()
+                ? VerifyReplicaResponse.getDefaultInstance()
+                : pending.join();
+        if (leader.getVerified() && !hasSameHistory(state.last, leader)) {
+            LOG.warn(
+                    "{} lacks committed records of its former replica on this node; the files are kept in {}",
+                    image.nameOf(id),
+                    directory.abandon(copy));
+        } else if (leader.getVerified() && !copy.hasRecordsIn(damagedOn(leader))) {
+            directory.delete(copy);
+            LOG.info("deleted the retired copy of {}, whose leader is verified", image.nameOf(id));
+        } else {
+            state.response = ask(id, state);
+        }
+    }
+
+    private static boolean hasSameHistory(Optional<RetiredCopy.Committed> last, VerifyReplicaResponse leader) {
+        return last.filter(record -> record.offset() >= leader.getLogStartOffset()
+                        && record.leaderEpoch() != leader.getLeaderEpoch())
+                .isEmpty();
+    }
+
+    private static RangeSet<Long> damagedOn(VerifyReplicaResponse leader) {
+        RangeSet<Long> offsets = TreeRangeSet.create();
+        leader.getDamagedList()
+                .forEach(range -> offsets.add(Range.closedOpen(range.getFromOffset(), range.getToOffset())));
+        offsets.remove(Range.lessThan(leader.getLogStartOffset()));
+        return offsets;
+    }
+
+    private CompletableFuture<VerifyReplicaResponse> ask(PartitionId id, Waiting state) {
+        var request = VerifyReplicaRequest.newBuilder()
+                .setGroupId(ByteStrings.of(id.asUuid()))
+                .setMaxAgeMs(
+                        Duration.ofNanos(nanoTime.getAsLong() - state.seenNanos).toMillis())
+                .setOffset(state.last.map(RetiredCopy.Committed::offset).orElse(-1L))
+                .build();
+        boolean leads =
+                replicas.replica(id).filter(own -> own.leadingEpoch() != 0).isPresent();
+        return otherLeaders
+                .apply(id)
+                .filter(leader -> !leads)
+                .map(leader -> port.call(leader, METHOD, request, CALL_TIMEOUT))
+                .orElseGet(() -> CompletableFuture.completedFuture(verify(request)));
+    }
+}

@@ -1,0 +1,94 @@
+package io.raftlog.partition;
+
+import com.google.common.collect.ImmutableRangeSet;
+import com.google.common.collect.RangeSet;
+import io.raftlog.log.BatchSource;
+import io.raftlog.log.LogInspection;
+import io.raftlog.log.PartitionLog;
+import io.raftlog.log.SegmentRepair;
+import io.raftlog.log.disk.IoThrottle;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds and repairs the damage in a replica's committed batches. The replica keeps its vote meanwhile: Raft needs the terms and indexes
+ * of its entries, and never needs the bytes of a committed one to decide anything.
+ *
+ * <p>Thread-safe, but only one thread at a time may call {@link #inspect} or {@link #attempt}. A seed may replace the files at any
+ * time; a call that is in progress then throws {@link io.raftlog.log.LogClosedException}.
+ */
+public final class ReplicaRepair {
+
+    private final PartitionStateMachine machine;
+    private final LogMaintainer maintainer;
+
+    ReplicaRepair(PartitionStateMachine machine, LogMaintainer maintainer) {
+        this.machine = machine;
+        this.maintainer = maintainer;
+    }
+
+    /** What is known or suspected about the replica's current files. It is another object after a seed. */
+    public LogInspection inspection() {
+        return machine.log().inspection();
+    }
+
+    /** Notes that the committed batch with this offset may be damaged. Does nothing if the replica has no such batch. */
+    public void suspect(long offset) {
+        OpenFiles files = machine.openFiles();
+        if (offset >= files.log().startOffset() && offset < committedEnd(files)) {
+            files.log().inspection().suspect(offset);
+        }
+    }
+
+    /** See {@link LogInspection#scrub}. */
+    public long scrub(long offset, IoThrottle throttle) throws IOException {
+        OpenFiles files = machine.openFiles();
+        return files.log().inspection().scrub(offset, committedEnd(files), throttle);
+    }
+
+    /** See {@link LogInspection#inspectSuspects}. */
+    public void inspect() throws IOException {
+        OpenFiles files = machine.openFiles();
+        files.log().inspection().inspectSuspects(committedEnd(files));
+    }
+
+    /**
+     * Tries to repair the known damage; see {@link SegmentRepair}. Blocks.
+     *
+     * @param skipped the offsets that get empty batches if no source has them
+     * @return empty if nothing was tried, because the replica is being compacted
+     */
+    public Optional<SegmentRepair.Result> attempt(List<BatchSource> sources, RangeSet<Long> skipped)
+            throws IOException {
+        OpenFiles files = machine.openFiles();
+        PartitionLog log = files.log();
+        var request = new SegmentRepair.Request(
+                sources,
+                files.applied().logStartOffset(),
+                committedEnd(files),
+                ImmutableRangeSet.copyOf(skipped),
+                machine.freeBytes());
+        return maintainer.unlessCompacting(() -> SegmentRepair.repairAll(log, request));
+    }
+
+    /**
+     * Has the Raft entries purged whose batches could not be read for a follower. That follower then gets a seed, which copies the log
+     * with its damage, instead of waiting for a batch that may be lost.
+     */
+    public void releaseUnreadableEntries() {
+        maintainer.release(machine.unreadableBelow());
+    }
+
+    /** Why only a rebuild can help this replica; empty if that is not so. */
+    public Optional<String> rebuildReason() {
+        return machine.rebuildReason();
+    }
+
+    /** A follower may apply an entry before it has replaced the batches of an earlier leader. */
+    private static long committedEnd(OpenFiles files) {
+        return Math.min(
+                files.writes().writtenEnd(files.applied().nextOffset()),
+                files.log().endOffset());
+    }
+}

@@ -1,0 +1,54 @@
+package io.raftlog.partition.seed;
+
+import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.DiskFile;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The first half of "verify, then delete". A directory with records is never deleted when something takes its place. It is renamed to
+ * {@code REPLICA.retired-ID}, and deleted only once the partition's leader has been verified to have all that it has.
+ */
+public final class Retirement {
+
+    private static final String INFIX = ".retired-";
+
+    private Retirement() {}
+
+    /**
+     * Durably renames a closed log's directory, unless it has no batches.
+     *
+     * @param replica the directory of the replica that the files belonged to, which may be {@code files} itself
+     * @return false if there are no batches; the caller may then delete the files
+     */
+    public static boolean retire(Disk disk, Path files, Path replica) throws IOException {
+        if (!disk.isDirectory(files) || !hasBatches(disk, files)) {
+            return false;
+        }
+        disk.rename(files, replica.resolveSibling(replica.getFileName() + INFIX + UUID.randomUUID()));
+        disk.syncDirectory(Objects.requireNonNull(replica.getParent()));
+        return true;
+    }
+
+    /** The name of the replica's directory, from that of a retired one; empty for other names. */
+    public static Optional<String> replicaOf(String name) {
+        int end = name.indexOf(INFIX);
+        return end < 0 ? Optional.empty() : Optional.of(name.substring(0, end));
+    }
+
+    private static boolean hasBatches(Disk disk, Path directory) throws IOException {
+        for (String name : disk.list(directory)) {
+            if (name.endsWith(".log") || name.endsWith(".log.swap")) {
+                try (DiskFile file = disk.open(directory.resolve(name))) {
+                    if (file.size() > 0) {
+                        return true;
+                    }
+                }
+            }
+        }
+        return false;
+    }
+}
