@@ -52,6 +52,16 @@ public interface Admin {
      */
     CompletableFuture<Long> trim(TopicPartition partition, long beforeOffset);
 
+    /**
+     * Gives up the damaged records in a range of which no node has an intact copy, so that consumers continue after them. The cluster's
+     * health names such offsets. Intact records are never given up, and the call can be repeated.
+     *
+     * @param force whether to go on although a node that may have the records does not respond; otherwise the call is refused
+     * @return the records that were given up, or would be in a dry run
+     */
+    CompletableFuture<List<LostRecords>> skipLostRecords(
+            TopicPartition partition, LostRecords range, boolean force, ChangeMode mode);
+
     /** Returns the compaction progress of each replica of a compacted topic. */
     CompletableFuture<CompactionReport> compaction(String topic);
 

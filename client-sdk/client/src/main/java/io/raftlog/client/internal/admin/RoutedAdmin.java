@@ -11,6 +11,7 @@ import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.GroupRebalance;
+import io.raftlog.client.admin.LostRecords;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.OffsetReset;
@@ -61,6 +62,7 @@ import io.raftlog.protocol.v1.ResetOffsetsRequest;
 import io.raftlog.protocol.v1.ResetPlan;
 import io.raftlog.protocol.v1.RetryDeadRecordsRequest;
 import io.raftlog.protocol.v1.RetryDeadRecordsResponse;
+import io.raftlog.protocol.v1.SkipLostRecordsRequest;
 import io.raftlog.protocol.v1.TopicDefaultsResponse;
 import io.raftlog.protocol.v1.TopicInfo;
 import io.raftlog.protocol.v1.TopicToReset;
@@ -175,6 +177,23 @@ public final class RoutedAdmin implements Admin {
                 .build();
         return router.callLeader(
                 partition, BrokerGrpc.getTrimPartitionMethod(), request, TrimPartitionResponse::getLogStartOffset);
+    }
+
+    @Override
+    public CompletableFuture<List<LostRecords>> skipLostRecords(
+            TopicPartition partition, LostRecords range, boolean force, ChangeMode mode) {
+        var request = SkipLostRecordsRequest.newBuilder()
+                .setFromOffset(range.fromOffset())
+                .setToOffset(range.toOffset())
+                .setForce(force)
+                .setDryRun(mode == ChangeMode.DRY_RUN);
+        return forApplications(router.beforeOperation(
+                        Operation.DELETE, partition.topic(), router.metadata().topicOf(partition))
+                .thenCompose(topic -> new LostRecordsSkip(
+                                router,
+                                request.setPartition(ClientWire.encode(topic.partitionId(partition.partition())))
+                                        .build())
+                        .run(topic.partitions().get(partition.partition()).getReplicasList())));
     }
 
     @Override

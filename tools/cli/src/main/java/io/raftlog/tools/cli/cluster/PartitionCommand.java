@@ -25,8 +25,12 @@ import picocli.CommandLine.TypeConversionException;
 
 @Command(
         name = "partition",
-        description = "Show which nodes hold partitions, and move them.",
-        subcommands = {PartitionCommand.ListPartitions.class, PartitionCommand.Move.class, PartitionCommand.Cancel.class
+        description = "Show which nodes hold partitions, move them, and skip lost records.",
+        subcommands = {
+            PartitionCommand.ListPartitions.class,
+            PartitionCommand.Move.class,
+            PartitionCommand.Cancel.class,
+            PartitionSkip.class
         })
 public final class PartitionCommand {
     @Command(name = "list", description = "Show which nodes hold each partition, and the moves in progress.")
