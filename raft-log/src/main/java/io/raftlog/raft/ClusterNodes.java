@@ -1,5 +1,6 @@
 package io.raftlog.raft;
 
+import io.raftlog.model.NodeAddress;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -62,6 +63,12 @@ public interface ClusterNodes {
     default boolean isStale(int nodeId, DirectoryEpoch remembered, boolean outgoing) {
         return false;
     }
+
+    /**
+     * Called when a node that this one has connected to refuses it, because another process with this node's id responds at
+     * the given address. This process must stop.
+     */
+    default void idInUse(NodeAddress holder) {}
 
     /** Whether this node's replicas may grant and request votes now. */
     default boolean mayVote() {

@@ -6,7 +6,15 @@ import java.io.IOException;
 public final class RemoteFailureException extends IOException {
     private static final long serialVersionUID = 1;
 
+    private final String reason;
+
     public RemoteFailureException(String peer, String reason) {
         super(peer + " failed: " + reason);
+        this.reason = reason;
+    }
+
+    /** The text that the other node has sent. */
+    public String reason() {
+        return reason;
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster;
 
+import io.raftlog.model.NodeAddress;
 import io.raftlog.broker.cluster.feed.KnownVoters;
 import io.raftlog.broker.storage.DirectoryEpochs;
 import io.raftlog.broker.storage.Generation;
@@ -75,6 +76,11 @@ public record KnownNodes(
             epochs.rememberedBy(nodeId, remembered);
         }
         return epochs.isBefore(nodeId, remembered);
+    }
+
+    @Override
+    public void idInUse(NodeAddress holder) {
+        fence.idInUse(holder);
     }
 
     @Override

@@ -110,8 +110,8 @@ public final class Generation {
     }
 
     /**
-     * Fails with {@link NodeStartException} when this node is fenced because the cluster was recovered without it.
-     * Never completes otherwise.
+     * Fails with {@link NodeStartException} when this node is fenced because the cluster was recovered without it, or
+     * because {@linkplain #idInUse its id is in use}. Never completes otherwise.
      */
     public CompletableFuture<Void> fenced() {
         return fenced;
@@ -177,6 +177,20 @@ public final class Generation {
                     "check the disk of " + file.path(),
                     e));
         }
+    }
+
+    /**
+     * Fences this process, because another one runs as its node. The directory is not marked: it may take over once that
+     * process has stopped.
+     */
+    public void idInUse(NodeAddress holder) {
+        isolated = true;
+        fenced.completeExceptionally(new NodeStartException(
+                ErrorCode.CONFIG_BROKEN,
+                "node id " + nodeId + " is in use by the node at " + holder + ", which is running",
+                "keep a cloned machine or a copy of data.dir away from the cluster. To move node " + nodeId
+                        + ", stop it first. A new node needs an unused node.id and an empty data.dir, see raftlog node"
+                        + " list"));
     }
 
     private NodeStartException fencedError() {

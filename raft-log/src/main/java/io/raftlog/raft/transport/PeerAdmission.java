@@ -1,5 +1,8 @@
 package io.raftlog.raft.transport;
 
+import java.util.function.IntFunction;
+import io.raftlog.raft.RemoteFailureException;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.common.ThrottledLog;
 import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.RemoteGroupState;
@@ -24,6 +27,10 @@ final class PeerAdmission {
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
     private static final String STALE = "it remembers a later state of this node's data directory";
 
+    /** Begins the refusal of a second process. The address of the first one follows. */
+    private static final String IN_USE = "its id is in use by the node at ";
+
+    private final Incarnations incarnations = new Incarnations();
     private final ClusterNodes nodes;
     private final RaftServer server;
     private final PeerTls tls;
@@ -48,6 +55,22 @@ final class PeerAdmission {
 
     private Handshake handshakeFor(int nodeId) {
         return new Handshake(nodes.clusterId(), ownId(), nodes.generation(), nodes.epochOf(nodeId));
+    }
+
+    /** The call id of this node's handshakes; see {@link Incarnations}. */
+    long incarnation() {
+        return incarnations.own();
+    }
+
+    /** Handles the refusal of this node's handshake by a node that it has connected to. */
+    void refused(RemoteFailureException refusal) throws IOException {
+        if (refusal.reason().startsWith(IN_USE)) {
+            try {
+                nodes.idInUse(NodeAddress.parse(refusal.reason().substring(IN_USE.length())));
+            } catch (IllegalArgumentException malformed) {
+                throw new IOException("the refusal of the handshake names no valid address", malformed);
+            }
+        }
     }
 
     /** Throws unless this node's replicas may grant and request votes. */
@@ -93,9 +116,10 @@ final class PeerAdmission {
      * Exchanges the handshakes of an incoming connection, and returns the caller's. A caller that is refused still gets
      * this node's handshake, so that it can work out why it was refused. A caller without the right certificate gets only the reason.
      *
+     * @param holders see {@link Incarnations#rivalOf}
      * @throws IOException if the connection must be closed
      */
-    Handshake accept(FrameSocket socket) throws IOException {
+    Handshake accept(FrameSocket socket, IntFunction<Optional<Incarnations.Holder>> holders) throws IOException {
         socket.setReadTimeout(HANDSHAKE_TIMEOUT);
         Frame first = socket.read();
         socket.setReadTimeout(Duration.ZERO);
@@ -103,14 +127,17 @@ final class PeerAdmission {
             throw new IOException("the connection began with " + first.kind() + " instead of a handshake");
         }
         Handshake caller = Handshake.read(first.bytes());
-        Optional<String> unproven = unproven(caller, socket);
-        if (unproven.isPresent()) {
-            socket.write(Frame.ofText(FrameKind.FAILED, first.call(), unproven.get()));
-            throw refuse(caller, unproven.get());
+        // A second process gets no handshake either, because the epoch in it would make that process quarantine its replicas.
+        Optional<String> refusal = unproven(caller, socket).or(() -> inUse(caller, first.call(), holders));
+        if (refusal.isPresent()) {
+            socket.write(Frame.ofText(FrameKind.FAILED, first.call(), refusal.get()));
+            throw refuse(caller, refusal.get());
         }
         tls.trackAdmitted(socket);
         socket.write(new Frame(
-                FrameKind.REPLY, first.call(), handshakeFor(caller.nodeId()).toPayload()));
+                FrameKind.REPLY,
+                incarnations.replyTo(first.call()),
+                handshakeFor(caller.nodeId()).toPayload()));
         if (!caller.clusterId().equals(nodes.clusterId())) {
             throw refuse(caller, "it belongs to cluster " + caller.clusterId());
         }
@@ -119,6 +146,14 @@ final class PeerAdmission {
             throw refuse(caller, STALE);
         }
         return caller;
+    }
+
+    /** Returns a refusal if another process than the caller runs as its node. */
+    private Optional<String> inUse(
+            Handshake caller, long incarnation, IntFunction<Optional<Incarnations.Holder>> holders) {
+        return caller.clusterId().equals(nodes.clusterId()) && isMember(caller.nodeId())
+                ? incarnations.rivalOf(caller.nodeId(), incarnation, holders).map(address -> IN_USE + address)
+                : Optional.empty();
     }
 
     /** Returns why the connection does not prove the identity that its other end claims; empty if it need not. */

@@ -98,7 +98,7 @@ final class PeerCalls implements PeerListener.Handshakes {
 
     @Override
     public PeerListener.Calls accept(FrameSocket connection) throws IOException {
-        Handshake caller = admission.accept(connection);
+        Handshake caller = admission.accept(connection, methods::holderOf);
         Executor replies = MoreExecutors.newSequentialExecutor(blockingExecutor);
         return new PeerListener.Calls() {
             @Override

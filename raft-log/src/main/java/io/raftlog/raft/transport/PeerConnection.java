@@ -51,8 +51,12 @@ final class PeerConnection {
      */
     void identify(PeerAdmission admission) throws IOException {
         try {
-            var reply = call(FrameKind.IDENTIFY, admission.handshakeFor(name).toPayload());
+            var reply = call(FrameKind.IDENTIFY, admission.incarnation(), admission.handshakeFor(name).toPayload());
             admission.checkReply(name, socket, PeerTransport.await(reply, FrameSocket.CONNECT_TIMEOUT_MS));
+        } catch (RemoteFailureException e) {
+            close(e);
+            admission.refused(e);
+            throw e;
         } catch (IOException e) {
             close(e);
             throw e;
@@ -68,7 +72,10 @@ final class PeerConnection {
             return CompletableFuture.failedFuture(
                     new IOException("a message of " + payload.size() + " bytes is too large"));
         }
-        long call = calls.incrementAndGet();
+        return call(kind, calls.incrementAndGet(), payload);
+    }
+
+    private CompletableFuture<ByteString> call(FrameKind kind, long call, Frame.Payload payload) {
         var reply = new CompletableFuture<ByteString>();
         if (inFlight.isEmpty()) {
             // No reply was outstanding before this call, so the reply timeout starts now.

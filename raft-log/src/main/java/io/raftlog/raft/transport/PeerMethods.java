@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import java.util.Optional;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.DiscardUnknownFieldsParser;
@@ -75,6 +76,11 @@ final class PeerMethods implements PeerPort {
     PeerMethods(Peers peers, PeerAdmission admission) {
         this.admission = admission;
         this.peers = peers;
+    }
+
+    /** See {@link Peers#holderOf}. */
+    Optional<Incarnations.Holder> holderOf(int nodeId) {
+        return peers.holderOf(PeerIds.of(nodeId));
     }
 
     @Override
@@ -167,9 +173,14 @@ final class PeerMethods implements PeerPort {
             socket.setReadTimeout(readTimeout);
             socket.write(new Frame(
                     FrameKind.IDENTIFY,
-                    0,
+                    admission.incarnation(),
                     admission.handshakeFor(node.toString()).toPayload()));
-            admission.checkReply(node.toString(), socket, read(socket, FrameKind.REPLY, node.toString()));
+            try {
+                admission.checkReply(node.toString(), socket, read(socket, FrameKind.REPLY, node.toString()));
+            } catch (RemoteFailureException e) {
+                admission.refused(e);
+                throw e;
+            }
             socket.write(Frame.ofText(FrameKind.STREAM, 0, method.name()));
             read(socket, FrameKind.REPLY, node.toString());
             return new SocketStream<>(socket, method.responses(), Frame.MAX_PAYLOAD_BYTES, node.toString());

@@ -31,6 +31,11 @@ final class Peers {
     /** The timeout of a connection attempt, which covers both connecting and identifying the node. */
     private static final long CONNECT_ATTEMPT_TIMEOUT_MS = 2 * FrameSocket.CONNECT_TIMEOUT_MS;
 
+    /** A failed attempt that took this long met silence, and not a closed port. */
+    private static final long SILENCE_NANOS = Duration.ofMillis(FrameSocket.CONNECT_TIMEOUT_MS / 2).toNanos();
+
+    private static final Duration HOLDER_TIMEOUT = Duration.ofSeconds(3);
+
     private final PeerRoutes routes;
     private final PeerAdmission admission;
 
@@ -124,6 +129,39 @@ final class Peers {
         }
     }
 
+    /**
+     * Asks the process at a node's address for its incarnation; empty if none responds as that node. May block for seconds.
+     * An address that is known to be silent is not asked, so that a node which returns at another IP address does not wait.
+     */
+    Optional<Incarnations.Holder> holderOf(RaftPeerId id) {
+        Peer peer = peers.get(id);
+        NodeAddress advertised = addresses.get(id);
+        if (advertised == null || (peer != null && peer.isSilent())) {
+            return Optional.empty();
+        }
+        try {
+            FrameSocket socket = admission.tls().connect(addressOf(id));
+            try {
+                socket.setReadTimeout(HOLDER_TIMEOUT);
+                socket.write(new Frame(
+                        FrameKind.IDENTIFY,
+                        Incarnations.QUERY,
+                        admission.handshakeFor(id.toString()).toPayload()));
+                Frame reply = socket.read();
+                if (reply.kind() != FrameKind.REPLY) {
+                    return Optional.empty();
+                }
+                admission.checkReply(id.toString(), socket, reply.bytes());
+                return Optional.of(new Incarnations.Holder(moved.getOrDefault(id, advertised), reply.call()));
+            } finally {
+                socket.close();
+            }
+        } catch (IOException e) {
+            LOG.debug("{} does not respond at {}", id, advertised, e);
+            return Optional.empty();
+        }
+    }
+
     /** Sends a request, blocking for up to two seconds to connect. The future fails with an {@link IOException}. */
     CompletableFuture<ByteString> call(RaftPeerId id, FrameKind kind, Frame.Payload payload) {
         Peer peer = peers.get(id);
@@ -172,7 +210,7 @@ final class Peers {
         return Stream.concat(peers.values().stream(), methodPeers.values().stream());
     }
 
-    private record Refusal(IOException reason, long atNanos) {
+    private record Refusal(IOException reason, long atNanos, boolean silent) {
         boolean isRecent() {
             return System.nanoTime() - atNanos < RECONNECT_BACKOFF_NANOS;
         }
@@ -199,6 +237,12 @@ final class Peers {
             return current != null && !current.isBroken()
                     ? current
                     : PeerTransport.await(connecting(), CONNECT_ATTEMPT_TIMEOUT_MS);
+        }
+
+        /** Whether the last attempt to connect has met silence. */
+        boolean isSilent() {
+            Refusal last = refused;
+            return last != null && last.silent();
         }
 
         @Nullable
@@ -233,6 +277,7 @@ final class Peers {
         }
 
         private void connect(CompletableFuture<PeerConnection> result) {
+            long startNanos = System.nanoTime();
             try {
                 PeerConnection next = PeerConnection.to(address, id.toString(), admission.tls());
                 next.identify(admission);
@@ -253,7 +298,8 @@ final class Peers {
                 if (refused == null) {
                     LOG.warn("{}; will retry", reason.getMessage());
                 }
-                refused = new Refusal(reason, System.nanoTime());
+                long nowNanos = System.nanoTime();
+                refused = new Refusal(reason, nowNanos, nowNanos - startNanos >= SILENCE_NANOS);
                 result.completeExceptionally(reason);
             }
         }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.recovery;
 
+import java.util.function.BooleanSupplier;
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
@@ -43,16 +44,20 @@ public final class RollbackGuard {
     private final HostedMetadataGroup metadata;
     private final RaftHost host;
     private final LocalReplicas replicas;
+    private final BooleanSupplier fenced;
     private final CompletableFuture<Void> restart = new CompletableFuture<>();
     private volatile List<String> kept = List.of();
 
+    /** @param fenced whether the cluster has refused this process */
     public RollbackGuard(
             int nodeId,
             DataDirectory directory,
             DirectoryEpochs epochs,
             EpochExchange exchange,
             HostedMetadataGroup metadata,
-            LocalReplicas replicas) {
+            LocalReplicas replicas,
+            BooleanSupplier fenced) {
+        this.fenced = fenced;
         this.nodeId = nodeId;
         this.directory = directory;
         this.epochs = epochs;
@@ -116,8 +121,12 @@ public final class RollbackGuard {
 
     private void quarantineStale(int witness) throws IOException {
         String reason = "node " + witness + " remembers a later state of the data directory, so this is an older copy";
-        LOG.warn("{}: {}", directory.root(), reason);
         Set<Integer> unaware = new HashSet<>(exchange.announce(false).join());
+        // The witness may not reach the original of this copy. By now all other nodes had their chance to refuse it.
+        if (fenced.getAsBoolean()) {
+            return;
+        }
+        LOG.warn("{}: {}", directory.root(), reason);
         unaware.add(nodeId);
         List<UUID> stale = Stream.concat(
                         replicas.onDisk().stream().map(PartitionId::asUuid), Stream.of(metadata.groupId()))
