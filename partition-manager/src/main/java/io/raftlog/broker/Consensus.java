@@ -21,6 +21,7 @@ import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.cluster.placement.MembershipReports;
 import io.raftlog.broker.cluster.placement.QuarantinedReplicas;
 import io.raftlog.broker.cluster.placement.VoterQueries;
+import io.raftlog.broker.cluster.recovery.QuarantinedMetadata;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.GroupNames;
@@ -95,6 +96,7 @@ record Consensus(
         var comparison = new MetadataComparison(config.nodeId());
         images.trustIf(comparison::isTrusted);
         RaftHost host = startRaft(node, storage, metadataGroupId, leadership, known, machine, comparison);
+        QuarantinedMetadata.recallNodes(host, metadataGroupId, storage.directory(), known);
         MetadataFreshness freshness =
                 new MetadataFreshness(() -> images.latest().version(), System::nanoTime);
         Liveness liveness = watchPeers(node, host, metadataGroupId, freshness);

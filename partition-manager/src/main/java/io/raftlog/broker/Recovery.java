@@ -35,7 +35,13 @@ record Recovery(
         node.resources().add(epochs.serve(exchange::wake));
         exchange.wake();
         var rollbacks = new RollbackGuard(
-                nodeId, storage.directory(), storage.epochs(), epochs, consensus.metadata(), storage.replicas(), generation.fenced()::isDone);
+                nodeId,
+                storage.directory(),
+                storage.epochs(),
+                epochs,
+                consensus.metadata(),
+                storage.replicas(),
+                generation.fenced()::isDone);
         node.notices().add(rollbacks::notices);
         node.resources()
                 .add(node.tasks().create("rollback-guard", rollbacks::run))

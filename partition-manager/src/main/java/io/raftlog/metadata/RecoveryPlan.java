@@ -28,12 +28,13 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
  * Decides how a cluster continues with the replicas that are left; see {@code docs/design/recovery.md}. A group
  * that has a quorum keeps all its entries. In any other group, the most up-to-date replica (Raft §5.4.1) becomes the
- * only voter.
+ * only voter. That may be a quarantined one: it must not vote, but what it has is as good as any other copy.
  *
  * <p>Immutable. A pure function of the surveys, in which the surviving nodes report the state of their replicas.
  */
@@ -49,6 +50,15 @@ public final class RecoveryPlan {
 
     private static final Comparator<ReplicaSurvey> UP_TO_DATE =
             Comparator.comparingLong(ReplicaSurvey::getLastTerm).thenComparingLong(ReplicaSurvey::getLastIndex);
+
+    /**
+     * Orders the copies of a partition. Within a term, offsets order them as indexes do, and they also hold for a copy whose Raft
+     * log is lost.
+     */
+    private static final Comparator<ReplicaSurvey> BEST_COPY = Comparator.comparingLong(ReplicaSurvey::getLastTerm)
+            .thenComparingLong(ReplicaSurvey::getEndOffset)
+            .thenComparing(copy -> !copy.getQuarantined())
+            .thenComparingLong(ReplicaSurvey::getLastIndex);
 
     /**
      * A partition that has lost its majority, and continues from the replica of a single node.
@@ -91,9 +101,7 @@ public final class RecoveryPlan {
         reached.removeAll(surveys.keySet());
         lost = new TreeSet<>(image.nodes().keySet());
         lost.removeAll(survivors.keySet());
-        Function<Integer, ReplicaSurvey> metadata = nodeId ->
-                surveys.getOrDefault(nodeId, NodeSurvey.getDefaultInstance()).getMetadata();
-        metadataLost = !hasQuorum(metadata.apply(metadataSource), nodeId -> hasEntries(metadata.apply(nodeId)));
+        metadataLost = !hasMetadataQuorum(surveys, metadataSource);
         term = nextTerm();
         image.topics().values().forEach(topic -> topic.replicas().forEach(this::plan));
         abandoned.addAll(strays());
@@ -110,15 +118,37 @@ public final class RecoveryPlan {
      * @param surveys the responses of all nodes that could be reached, by node id
      */
     public static Optional<RecoveryPlan> of(Map<Integer, NodeSurvey> surveys) {
-        List<Map.Entry<Integer, NodeSurvey>> newestFirst = new ArrayList<>(new TreeMap<>(surveys).entrySet());
-        newestFirst.sort(Comparator.comparing(node -> node.getValue().getMetadata(), UP_TO_DATE.reversed()));
-        for (Map.Entry<Integer, NodeSurvey> node : newestFirst) {
-            MetadataImage image = MetadataReplay.imageOf(node.getValue());
-            if (isRegistered(node.getKey(), node.getValue(), image)) {
-                return Optional.of(new RecoveryPlan(surveys, node.getKey(), image));
-            }
-        }
-        return Optional.empty();
+        // A quarantined copy counts only without a quorum, because a quorum has all committed entries.
+        return newestMetadata(surveys, UnaryOperator.identity())
+                .filter(source -> hasMetadataQuorum(surveys, source))
+                .or(() -> newestMetadata(surveys, RecoveryPlan::contentOf))
+                .map(source -> new RecoveryPlan(
+                        surveys, source, MetadataReplay.imageOf(Objects.requireNonNull(surveys.get(source)))));
+    }
+
+    /** Returns the node with the most up-to-date metadata, as {@code content} sees each replica. An open replica wins a tie. */
+    private static Optional<Integer> newestMetadata(
+            Map<Integer, NodeSurvey> surveys, UnaryOperator<ReplicaSurvey> content) {
+        return new TreeMap<>(surveys)
+                .entrySet().stream()
+                        .sorted(Comparator.comparing(
+                                node -> content.apply(node.getValue().getMetadata()),
+                                UP_TO_DATE.reversed().thenComparing(ReplicaSurvey::getQuarantined)))
+                        .filter(node ->
+                                isRegistered(node.getKey(), node.getValue(), MetadataReplay.imageOf(node.getValue())))
+                        .map(Map.Entry::getKey)
+                        .findFirst();
+    }
+
+    private static boolean hasMetadataQuorum(Map<Integer, NodeSurvey> surveys, int source) {
+        Function<Integer, ReplicaSurvey> metadata = nodeId ->
+                surveys.getOrDefault(nodeId, NodeSurvey.getDefaultInstance()).getMetadata();
+        return hasQuorum(metadata.apply(source), nodeId -> hasEntries(metadata.apply(nodeId)));
+    }
+
+    /** Returns what a replica has, even if it is quarantined. */
+    private static ReplicaSurvey contentOf(ReplicaSurvey replica) {
+        return replica.hasCopy() ? replica.getCopy() : replica;
     }
 
     private static boolean isRegistered(int nodeId, NodeSurvey survey, MetadataImage image) {
@@ -144,9 +174,9 @@ public final class RecoveryPlan {
         long highest = 0;
         for (NodeSurvey survey : survivors.values()) {
             highest = Math.max(highest, termOf(survey.getGeneration()));
-            highest = Math.max(highest, survey.getMetadata().getTerm());
+            highest = Math.max(highest, highestTermOf(survey.getMetadata()));
             for (ReplicaSurvey replica : survey.getReplicasList()) {
-                highest = Math.max(highest, replica.getTerm());
+                highest = Math.max(highest, highestTermOf(replica));
             }
         }
         // An earlier, interrupted recovery may have prepared a generation, and its winner (the node whose metadata it
@@ -158,6 +188,10 @@ public final class RecoveryPlan {
                 .orElse(0);
         long next = termAbove(highest);
         return prepared == generationOf(next) ? next : termAbove(Math.max(highest, termOf(prepared)));
+    }
+
+    private static long highestTermOf(ReplicaSurvey replica) {
+        return Math.max(replica.getTerm(), replica.getCopy().getLastTerm());
     }
 
     private static long termAbove(long highest) {
@@ -187,10 +221,15 @@ public final class RecoveryPlan {
 
     private void plan(PartitionId id, List<Integer> assigned) {
         SortedMap<Integer, ReplicaSurvey> usable = remaining(id, RecoveryPlan::hasEntries);
-        // Ties go to the first node in the assignment, so that a repeated recovery has the same winner.
-        Optional<Map.Entry<Integer, ReplicaSurvey>> newest = usable.entrySet().stream()
-                .max(Map.Entry.<Integer, ReplicaSurvey>comparingByValue(UP_TO_DATE)
-                        .thenComparingInt(replica -> -rank(assigned, replica.getKey())));
+        Optional<Map.Entry<Integer, ReplicaSurvey>> newest = best(usable.entrySet().stream(), assigned);
+        SortedMap<Integer, ReplicaSurvey> copies = remaining(id, replica -> hasEntries(contentOf(replica)));
+        copies.replaceAll((nodeId, replica) -> contentOf(replica));
+        Optional<Map.Entry<Integer, ReplicaSurvey>> latest = best(copies.entrySet().stream(), assigned);
+        // A later term normally has all committed records. It lacks some if replicas that had lost them elected a
+        // leader.
+        Optional<Map.Entry<Integer, ReplicaSurvey>> forgotten = latest.flatMap(leading -> best(
+                copies.entrySet().stream().filter(copy -> hasCommittedBeyond(copy.getValue(), leading.getValue())),
+                assigned));
         Optional<Reassignment> inProgress = image.membership().reassignment(id);
 
         // Ratis ignores the votes of empty replicas once a group has entries. Empty replicas therefore count towards a
@@ -202,8 +241,11 @@ public final class RecoveryPlan {
                 .orElse(ReplicaSurvey.newBuilder().addAllVoters(assigned).build());
         boolean awaitsTakeover =
                 newest.isEmpty() && inProgress.filter(Reassignment::isTakeover).isPresent();
-        if (awaitsTakeover || !hasQuorum(configuration, votes)) {
-            takeOver(id, assigned, newest);
+        // A quorum of empty replicas would begin at offset 0.
+        boolean onlyQuarantined = newest.isEmpty()
+                && latest.filter(copy -> copy.getValue().getHighWatermark() > 0).isPresent();
+        if (awaitsTakeover || forgotten.isPresent() || onlyQuarantined || !hasQuorum(configuration, votes)) {
+            takeOver(id, assigned, forgotten.or(() -> latest));
             return;
         }
 
@@ -227,6 +269,30 @@ public final class RecoveryPlan {
         }
     }
 
+    /** Ties go to the first node in the assignment, so that a repeated recovery has the same winner. */
+    private static Optional<Map.Entry<Integer, ReplicaSurvey>> best(
+            Stream<Map.Entry<Integer, ReplicaSurvey>> copies, List<Integer> assigned) {
+        return copies.max(Map.Entry.<Integer, ReplicaSurvey>comparingByValue(BEST_COPY)
+                .thenComparingInt(copy -> -rank(assigned, copy.getKey())));
+    }
+
+    /** Whether a quarantined copy has committed records after another's end, which no earlier recovery has given up. */
+    private static boolean hasCommittedBeyond(ReplicaSurvey copy, ReplicaSurvey other) {
+        return copy.getQuarantined()
+                && copy.getHighWatermark() > other.getEndOffset()
+                && !isBetween(copy.getLastTerm(), other.getLastTerm());
+    }
+
+    /** Whether a replica that is given up may hold committed records that the kept copy lacks. */
+    private static boolean mayHaveMore(ReplicaSurvey replica, ReplicaSurvey kept) {
+        ReplicaSurvey content = contentOf(replica);
+        return replica.getQuarantined()
+                ? !replica.hasCopy()
+                        || content.getEndOffset() > kept.getEndOffset()
+                        || content.getLastTerm() > kept.getLastTerm()
+                : content.getLastTerm() > kept.getLastTerm();
+    }
+
     private void takeOver(PartitionId id, List<Integer> assigned, Optional<Map.Entry<Integer, ReplicaSurvey>> newest) {
         int winner = newest.map(Map.Entry::getKey)
                 .or(() -> assigned.stream().filter(survivors::containsKey).findFirst())
@@ -238,8 +304,8 @@ public final class RecoveryPlan {
                 newest.map(replica -> replica.getValue().getHighWatermark()).orElse(0L),
                 newest.map(replica -> replica.getValue().getEndOffset()).orElse(0L),
                 newest.isEmpty()));
-        // Keep the files of quarantined replicas as abandoned, because they may hold records that the winner lacks.
-        remaining(id, ReplicaSurvey::getQuarantined)
+        ReplicaSurvey kept = newest.map(Map.Entry::getValue).orElse(ReplicaSurvey.getDefaultInstance());
+        remaining(id, replica -> mayHaveMore(replica, kept))
                 .keySet()
                 .forEach(node -> abandoned.add(Commands.replica(id, node)));
     }
@@ -344,8 +410,8 @@ public final class RecoveryPlan {
     public String id() {
         StringBuilder loss = new StringBuilder().append(lost);
         if (metadataLost) {
-            ReplicaSurvey kept =
-                    Objects.requireNonNull(survivors.get(metadataSource)).getMetadata();
+            ReplicaSurvey kept = contentOf(
+                    Objects.requireNonNull(survivors.get(metadataSource)).getMetadata());
             loss.append(List.of(kept.getLastTerm(), kept.getLastIndex()));
         }
         takeovers.forEach(it -> loss.append(List.of(it.partition().asUuid(), it.endOffset(), it.empty())));
@@ -383,7 +449,7 @@ public final class RecoveryPlan {
     }
 
     /**
-     * The replicas that the cluster cannot use: damaged replicas of partitions without a quorum, and replicas of
+     * The replicas that the cluster cannot use: those of a recovered partition that may have more than its winner, and replicas of
      * unknown partitions. Their nodes keep the files, which may hold records that the cluster lacks.
      */
     public List<ReplicaOfNode> abandoned() {

@@ -21,6 +21,7 @@ import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -198,36 +199,96 @@ class LostMajorityTest {
 
     @LongRunning("a variant of the recovery that CI runs")
     @Test
-    void partitionsWithTwoOrThreeQuarantinedReplicasAreRecoveredAndTheseFilesAreKept() throws Exception {
+    void quarantinedReplicasAreUsedIfTheyHaveTheMostAndKeptIfTheyAreUnreadable() throws Exception {
         try (var nodes = new TestCluster(folder, 3).start()) {
-            PartitionId two = nodes.createPartition("two");
-            PartitionId three = nodes.createPartition("three");
-            nodes.append(two, "a");
-            nodes.append(three, "lost");
-            awaitEnd(nodes, 1, two, 1);
-            awaitEnd(nodes, 1, three, 1);
+            PartitionId behind = nodes.createPartition("behind");
+            PartitionId broken = nodes.createPartition("broken");
+            PartitionId voteless = nodes.createPartition("voteless");
+            for (PartitionId id : List.of(behind, broken, voteless)) {
+                nodes.append(id, "a");
+                nodes.runningIds().forEach(nodeId -> awaitEnd(nodes, nodeId, id, 1));
+            }
+            nodes.stop(1);
+            nodes.append(behind, "not on node 1");
             nodes.close();
             for (int nodeId : List.of(1, 2, 3)) {
-                nodes.files(nodeId).loseVotes(NodeFiles.groupOf(three));
+                nodes.files(nodeId).damageCheckpoint(NodeFiles.groupOf(broken));
+                nodes.files(nodeId).loseVotes(NodeFiles.groupOf(voteless));
                 if (nodeId != 1) {
-                    nodes.files(nodeId).loseVotes(NodeFiles.groupOf(two));
+                    nodes.files(nodeId).loseRaftLog(NodeFiles.groupOf(behind));
                 }
             }
             nodes.start();
 
             RecoverResponse plan = recover(nodes, 2);
+
             assertThat(plan.getPartitionsList())
                     .extracting(RecoverResponse.Partition::getEmpty)
-                    .containsExactly(true, false);
+                    .containsExactly(false, true, false);
             assertThat(plan.getAbandonedList())
                     .extracting(replica -> replica.getPartition() + " on " + replica.getNodeId())
-                    .containsExactly("three/0 on 1", "three/0 on 2", "three/0 on 3", "two/0 on 2", "two/0 on 3");
-
+                    .containsExactly("broken/0 on 1", "broken/0 on 2", "broken/0 on 3");
             awaitReplicas(nodes, 3);
-            nodes.append(three, "new");
-            assertThat(nodes.readAll(two)).containsExactly("0=a");
-            assertThat(nodes.readAll(three)).containsExactly("0=new");
-            assertThat(keptRecords(nodes, plan.getAbandoned(0))).containsExactly("0=lost");
+            nodes.append(broken, "new");
+            assertThat(nodes.readAll(behind)).containsExactly("0=a", "1=not on node 1");
+            assertThat(nodes.readAll(voteless)).containsExactly("0=a");
+            assertThat(nodes.readAll(broken)).containsExactly("0=new");
+            assertThat(keptRecords(nodes, plan.getAbandoned(0))).containsExactly("0=a");
+        }
+    }
+
+    @Slow("recovers a node, and moves its partition to another")
+    @Test
+    void theOnlyReplicaContinuesFromItsBatchesAfterItsRaftLogIsLost() throws Exception {
+        // Without a checkpoint, the metadata is only in its Raft log, and all entries of the partition are rebuilt.
+        try (var nodes = new TestCluster(folder, 1)
+                .withKafka()
+                .with(Map.of("checkpoint.interval.ms", "600000", "checkpoint.interval.bytes", "1048576"))
+                .start()) {
+            PartitionId id = nodes.createPartition("orders");
+            var kafka = new KafkaAccess(nodes);
+            var producer = kafka.producer(1, Map.of("transactional.id", "tx"));
+            producer.initTransactions();
+            for (String value : List.of("committed", "aborted", "open")) {
+                producer.beginTransaction();
+                KafkaAccess.get(producer.send(new ProducerRecord<>("orders", value)));
+                if (value.equals("committed")) {
+                    producer.commitTransaction();
+                } else if (value.equals("aborted")) {
+                    producer.abortTransaction();
+                }
+            }
+            ByteBuffer batch = TestClient.batch(nodes.newProducerId(), 0, "last");
+            long offset = nodes.produce(id, batch).getBaseOffset();
+            // The copy is what a kill would have left.
+            nodes.files(1).takeSnapshot();
+            nodes.close();
+            producer.close(Duration.ZERO);
+            nodes.files(1).restoreSnapshot();
+            nodes.files(1).loseRaftLog(NodeFiles.groupOf(id));
+            nodes.files(1).loseVotes(TestCluster.METADATA_GROUP);
+            nodes.launch(1);
+            eventually()
+                    .untilAsserted(() -> assertThat(nodes.status(1).getNoticesList())
+                            .extracting(Notice::getCode)
+                            .contains(ErrorCode.MAJORITY_LOST.id()));
+
+            assertThat(recover(nodes, 1).getPartitions(0).getEndOffset()).isEqualTo(offset + 1);
+
+            nodes.restartAfterRecovery(1);
+            nodes.start(2);
+            assertThat(nodes.produce(id, batch).getBaseOffset()).as("a retry").isEqualTo(offset);
+            nodes.move("orders", 0, List.of(2));
+            nodes.awaitStable();
+            nodes.stop(2);
+            nodes.startNode(2);
+            try (var consumer = kafka.consumer(2, Map.of("isolation.level", "read_committed"))) {
+                consumer.assign(List.of(new TopicPartition("orders", 0)));
+                consumer.seekToBeginning(consumer.assignment());
+                assertThat(KafkaAccess.read(consumer, 2))
+                        .extracting(ConsumerRecord::value)
+                        .containsExactly("committed", "last");
+            }
         }
     }
 
@@ -247,10 +308,10 @@ class LostMajorityTest {
             awaitEnd(nodes, 1, damaged, 1);
             nodes.close();
             // Damage node 2, so that the recovery cannot choose any of its replicas as the source.
-            nodes.files(2).loseVotes(TestCluster.METADATA_GROUP);
-            nodes.files(2).loseVotes(NodeFiles.groupOf(id));
+            nodes.files(2).loseMetadata();
+            nodes.files(2).loseReplica(NodeFiles.groupOf(id));
             nodes.files(2).loseReplica(NodeFiles.groupOf(damaged));
-            nodes.files(1).loseRaftLog(NodeFiles.groupOf(damaged));
+            nodes.files(1).damageCheckpoint(NodeFiles.groupOf(damaged));
             nodes.launch(1);
             nodes.launch(2);
             RecoverResponse plan = eventually().until(() -> plan(nodes, 2), response -> !response.hasError());

@@ -1,8 +1,10 @@
 package io.raftlog.broker;
 
+import io.raftlog.broker.storage.DirectoryEpochs;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.raft.DirectoryEpoch;
 import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
@@ -36,6 +38,17 @@ record NodeFiles(Path root) {
     /** Deletes the partition's checkpoint, so that the state from purged Raft entries is lost. */
     void loseCheckpoint(UUID group) throws IOException {
         Files.delete(partition(group).resolve("checkpoint"));
+    }
+
+    /** Makes a replica unusable even for a recovery. */
+    void damageCheckpoint(UUID group) throws IOException {
+        Files.writeString(partition(group).resolve("checkpoint"), "damaged");
+    }
+
+    /** Deletes all files of the replica of the metadata. */
+    void loseMetadata() throws IOException {
+        loseRaftLog(TestCluster.METADATA_GROUP);
+        delete(root.resolve("metadata"));
     }
 
     void loseVotes(UUID group) throws IOException {
@@ -76,9 +89,40 @@ record NodeFiles(Path root) {
         Files.delete(root.resolve("raft/clean-shutdown"));
     }
 
-    /** Copies the data directory of a stopped node, for {@link #restoreSnapshot}. */
-    void takeSnapshot() throws IOException {
-        copy(root, snapshot());
+    /** Copies the data directory of a stopped or idle node, for {@link #restoreSnapshot}. */
+    void takeSnapshot() {
+        copyTo(snapshot());
+    }
+
+    /** Copies the data directory of a stopped or idle node. The copy is repeated if the node renames a file meanwhile. */
+    void copyTo(Path target) {
+        TestCluster.eventually().ignoreExceptions().untilAsserted(() -> {
+            if (Files.exists(target)) {
+                delete(target);
+            }
+            copy(root, target);
+        });
+    }
+
+    /** The epoch that this node has saved of another node's directory. */
+    DirectoryEpoch epochOf(int nodeId) {
+        return epochs().of(nodeId);
+    }
+
+    /** The saved epoch of this directory for a peer. */
+    DirectoryEpoch ownEpoch(int peer) {
+        return epochs().own(peer);
+    }
+
+    private DirectoryEpochs epochs() {
+        return new DirectoryEpochs(new LocalDisk(), root.resolve("raft"), true);
+    }
+
+    /** The names of the Raft groups that are quarantined. */
+    List<String> quarantined() {
+        return Stream.ofNullable(root.resolve("raft/quarantined").toFile().list())
+                .flatMap(Stream::of)
+                .toList();
     }
 
     void restoreSnapshot() throws IOException {

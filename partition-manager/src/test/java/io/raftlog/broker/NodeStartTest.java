@@ -81,11 +81,11 @@ class NodeStartTest {
     }
 
     @Test
-    void aSingleNodeWithQuarantinedMetadataStopsAndReportsWhy() throws Exception {
+    void aSingleNodeWithoutItsMetadataStopsAndReportsWhy() throws Exception {
         TestCluster cluster = new TestCluster(folder, 1).start();
         NodeFiles files = cluster.files(1);
         cluster.stop(1);
-        files.loseVotes(TestCluster.METADATA_GROUP);
+        files.loseMetadata();
 
         try (Node node = Node.start(cluster.config(1))) {
             assertThat(node.stopped())

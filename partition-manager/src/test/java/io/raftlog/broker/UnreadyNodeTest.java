@@ -7,12 +7,10 @@ import com.google.protobuf.ByteString;
 import io.raftlog.broker.cluster.liveness.HeartbeatSender;
 import io.raftlog.broker.runtime.PeerPorts;
 import io.raftlog.model.NodeAddress;
-import io.raftlog.peer.v1.Heartbeat;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.tier.Slow;
-import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -37,8 +35,8 @@ class UnreadyNodeTest {
     void itDoesNotBecomeALeaderUntilItIsReady() throws Exception {
         try (TestCluster nodes = new TestCluster(folder, 3).start();
                 var observers = new PeerPorts(folder)) {
-            // Pose as node 1, because node 3 sends its heartbeats only to nodes of the cluster.
-            PeerPort port = observers.start(1);
+            // Pose as node 2 while it is down, because node 3 sends its heartbeats only to nodes of the cluster.
+            PeerPort port = observers.start(2);
             port.addNode(new RaftMember(3, new NodeAddress("127.0.0.1", nodes.raftPort(3))));
             ByteString orders = nodes.createStable("orders", 3, Map.of());
             PartitionId preferring = TestClient.partition(orders, partitionPreferring(nodes, 3));
@@ -56,13 +54,15 @@ class UnreadyNodeTest {
             for (int write = 0; write < WRITES; write++) {
                 nodes.append(preferring, "c");
             }
-            assertThat(heartbeatOf(port, 3).getDeclinesLeadership()).isTrue();
-            assertThat(unready.ready()).isNotDone();
-            assertThat(httpStatus(unready, "/health/live")).isEqualTo(200);
-            assertThat(httpStatus(unready, "/health/ready")).isEqualTo(503);
+            try (var heartbeats = port.open(3, HeartbeatSender.METHOD, TestCluster.TIMEOUT)) {
+                assertThat(heartbeats.receive().getDeclinesLeadership()).isTrue();
+                assertThat(unready.ready()).isNotDone();
+                assertThat(httpStatus(unready, "/health/live")).isEqualTo(200);
+                assertThat(httpStatus(unready, "/health/ready")).isEqualTo(503);
 
-            nodes.start();
-            eventually().until(() -> !heartbeatOf(port, 3).getDeclinesLeadership());
+                nodes.start();
+                eventually().until(() -> !heartbeats.receive().getDeclinesLeadership());
+            }
             // The health check also waits until the node's replicas have caught up, which the heartbeat does not.
             eventually().until(() -> httpStatus(unready, "/health/ready") == 200);
             eventually().until(() -> nodes.leaderOf(preferring) == 3);
@@ -74,12 +74,6 @@ class UnreadyNodeTest {
         return HttpClient.newHttpClient()
                 .send(HttpRequest.newBuilder(address).build(), HttpResponse.BodyHandlers.discarding())
                 .statusCode();
-    }
-
-    private static Heartbeat heartbeatOf(PeerPort port, int nodeId) throws IOException {
-        try (var stream = port.open(nodeId, HeartbeatSender.METHOD, TestCluster.TIMEOUT)) {
-            return stream.receive();
-        }
     }
 
     private static int partitionPreferring(TestCluster nodes, int nodeId) {

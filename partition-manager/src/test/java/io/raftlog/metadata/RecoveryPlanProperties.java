@@ -51,6 +51,9 @@ class RecoveryPlanProperties {
         /** The replicas that have survived undamaged. */
         final Map<PartitionId, Map<Integer, ReplicaSurvey>> intact = new HashMap<>();
 
+        /** What the quarantined replicas still have. */
+        final Map<PartitionId, Map<Integer, ReplicaSurvey>> copies = new HashMap<>();
+
         final PartitionId inTransaction;
         long commands;
 
@@ -112,6 +115,13 @@ class RecoveryPlanProperties {
                     survey.addReplicasBuilder()
                             .setPartition(PartitionIds.toProto(id))
                             .setQuarantined(true);
+                } else if (members.contains(nodeId) && random.nextInt(8) == 0) {
+                    ReplicaSurvey copy = replica(List.of()).setQuarantined(true).build();
+                    survey.addReplicasBuilder()
+                            .setPartition(PartitionIds.toProto(id))
+                            .setQuarantined(true)
+                            .setCopy(copy);
+                    copies.computeIfAbsent(id, first -> new TreeMap<>()).put(nodeId, copy);
                 } else if (members.contains(nodeId)) {
                     ReplicaSurvey replica = replica(members)
                             .setPartition(PartitionIds.toProto(id))
@@ -128,9 +138,10 @@ class RecoveryPlanProperties {
                     .setTerm(3 + random.nextInt(3_000_000))
                     .setLastTerm(1 + random.nextInt(3))
                     .setLastIndex(random.nextInt(4))
-                    .setEndOffset(random.nextInt(1_000))
                     .addAllVoters(members);
-            return replica.setHighWatermark(replica.getEndOffset() / 2);
+            // Later entries have higher offsets, and no replica lacks records that another one knows to be committed.
+            return replica.setEndOffset(100 + 10 * replica.getLastIndex() + random.nextInt(10))
+                    .setHighWatermark(random.nextInt(100));
         }
 
         /** Replaces the survey of a random replica, and returns its partition. */
@@ -150,6 +161,12 @@ class RecoveryPlanProperties {
 
         Map<Integer, ReplicaSurvey> intactOf(PartitionId id) {
             return intact.getOrDefault(id, Map.of());
+        }
+
+        Map<Integer, ReplicaSurvey> readableOf(PartitionId id) {
+            Map<Integer, ReplicaSurvey> all = new TreeMap<>(copies.getOrDefault(id, Map.of()));
+            all.putAll(intactOf(id));
+            return all;
         }
 
         boolean hasMajority(PartitionId id) {
@@ -235,7 +252,7 @@ class RecoveryPlanProperties {
                         .filter(id -> !world.hasMajority(id))
                         .toList());
         for (RecoveryPlan.Takeover takeover : plan.takeovers()) {
-            Map<Integer, ReplicaSurvey> left = world.intactOf(takeover.partition());
+            Map<Integer, ReplicaSurvey> left = world.readableOf(takeover.partition());
             ReplicaSurvey kept = left.getOrDefault(takeover.winner(), ReplicaSurvey.getDefaultInstance());
             assertThat(takeover.winner()).isIn(plan.survivors());
             assertThat(takeover.empty()).isEqualTo(left.isEmpty());
@@ -313,12 +330,53 @@ class RecoveryPlanProperties {
         World world = new World(seed);
         List<ReplicaOfNode> damaged = new ArrayList<>();
         world.surveys.forEach((nodeId, survey) -> survey.getReplicasList().stream()
-                .filter(ReplicaSurvey::getQuarantined)
+                .filter(replica -> replica.getQuarantined()
+                        && (!replica.hasCopy() || replica.getCopy().getEndOffset() > keptEnd(world, replica)))
                 .map(replica -> PartitionIds.fromProto(replica.getPartition()))
                 .filter(id -> !world.hasMajority(id))
                 .forEach(id -> damaged.add(Commands.replica(id, nodeId))));
 
         assertThat(world.plan().abandoned()).containsExactlyInAnyOrderElementsOf(damaged);
+    }
+
+    private static long keptEnd(World world, ReplicaSurvey replica) {
+        return world.plan().takeovers().stream()
+                .filter(takeover -> takeover.partition().equals(PartitionIds.fromProto(replica.getPartition())))
+                .mapToLong(RecoveryPlan.Takeover::endOffset)
+                .sum();
+    }
+
+    @Property(tries = 200)
+    void aQuarantinedCopyWinsEvenAgainstAMajorityThatLacksItsCommittedRecords(@ForAll long seed) {
+        World world = new World(seed);
+        PartitionId id = world.changeReplica(ReplicaSurvey.newBuilder()
+                .setQuarantined(true)
+                .setCopy(ReplicaSurvey.newBuilder()
+                        .setQuarantined(true)
+                        .setLastTerm(1)
+                        .setHighWatermark(500)
+                        .setEndOffset(501)));
+
+        assertThat(world.plan().takeovers())
+                .filteredOn(takeover -> takeover.partition().equals(id))
+                .extracting(RecoveryPlan.Takeover::endOffset)
+                .containsExactly(501L);
+    }
+
+    @Property(tries = 200)
+    void quarantinedMetadataWinsIfItIsTheNewestAndTheOthersHaveNoMajority(@ForAll long seed) {
+        World world = new World(seed);
+        int holder = world.plan().survivors().last();
+        ReplicaSurvey.Builder copy =
+                ReplicaSurvey.newBuilder().setQuarantined(true).setLastTerm(4);
+        world.surveys.computeIfPresent(
+                holder,
+                (nodeId, survey) -> survey.toBuilder()
+                        .setMetadata(
+                                ReplicaSurvey.newBuilder().setQuarantined(true).setCopy(copy))
+                        .build());
+
+        assertThat(world.plan().metadataWinner()).isEqualTo(2 * (world.lost.size() + 1) > NODES.size() ? holder : 0);
     }
 
     @Property(tries = 50)

@@ -16,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -97,6 +98,22 @@ final class PartitionFiles implements ReplicaFiles {
         files.writes().restore(append, bytes.get(), damage);
         lastTerm = append.term();
         return true;
+    }
+
+    @Override
+    public long endOffset(List<ByteBuffer> commands) {
+        long end = files.applied().nextOffset();
+        for (ByteBuffer command : commands) {
+            if (PartitionLogCommandCodec.decode(command) instanceof AppendBatches append) {
+                end = append.nextOffset();
+            }
+        }
+        return end;
+    }
+
+    @Override
+    public Optional<List<Rebuilt>> commandsFrom(long offset, long term) throws IOException {
+        return LostCommands.rebuild(log, offset, term);
     }
 
     @Override

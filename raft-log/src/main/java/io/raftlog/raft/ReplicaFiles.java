@@ -3,6 +3,7 @@ package io.raftlog.raft;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -51,6 +52,24 @@ public interface ReplicaFiles {
      */
     default boolean salvage(ByteBuffer command, boolean committed) throws IOException {
         return false;
+    }
+
+    /** A command that was rebuilt from its data, which has {@code dataBytes}. */
+    record Rebuilt(long term, ByteBuffer command, int dataBytes) {}
+
+    /** Returns the offset after the data of the checkpoint and of the commands that follow it; 0 if there are no offsets. */
+    default long endOffset(List<ByteBuffer> commands) {
+        return 0;
+    }
+
+    /**
+     * Rebuilds the commands for the data from an offset on, after their entries were lost.
+     *
+     * @param term the term of the entry before them. Data of an earlier term was truncated, and is left out
+     * @return empty if the files have data for which no command can be rebuilt
+     */
+    default Optional<List<Rebuilt>> commandsFrom(long offset, long term) throws IOException {
+        return Optional.of(List.of());
     }
 
     /** Makes all restored data durable. */

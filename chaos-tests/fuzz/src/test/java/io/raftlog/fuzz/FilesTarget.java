@@ -193,7 +193,8 @@ final class FilesTarget implements FuzzTarget {
                 status.getReplicasList().forEach(replica -> fetch(node, replica));
                 return;
             }
-            if (hasNotice(status, ErrorCode.REPLICA_QUARANTINED)) {
+            // Quarantined metadata that a recovery can use is reported as a lost majority.
+            if (hasNotice(status, ErrorCode.REPLICA_QUARANTINED) || hasNotice(status, ErrorCode.MAJORITY_LOST)) {
                 return;
             }
             assertThat(deadline - System.nanoTime())

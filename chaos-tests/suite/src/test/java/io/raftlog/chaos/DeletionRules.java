@@ -61,6 +61,8 @@ class DeletionRules {
                     "StartGate.discard",
                     "StartGate.open",
                     "DataDirectory.discardMetadata"),
+            "a recovery continues with this replica, and its new Raft log is durable",
+            List.of("QuarantinedGroups.release", "StartGate.reinstate"),
             "the file is derived or unfinished, and its source still exists",
             List.of(
                     "CleanedFile.create",

@@ -1,10 +1,10 @@
 package io.raftlog.broker.cluster;
 
-import io.raftlog.model.NodeAddress;
 import io.raftlog.broker.cluster.feed.KnownVoters;
 import io.raftlog.broker.storage.DirectoryEpochs;
 import io.raftlog.broker.storage.Generation;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.DirectoryEpoch;
 import io.raftlog.raft.PeerSecurity;

@@ -86,6 +86,20 @@ final class QuarantinedGroups {
         disk.syncDirectory(raftDirectory);
     }
 
+    /** The directory of a quarantined group's Raft log. */
+    Path log(UUID groupId) {
+        return quarantineDirectory.resolve(groupId.toString());
+    }
+
+    /** Durably ends the quarantine of a group. It lasts until the Raft log has moved back. */
+    void release(UUID groupId) throws IOException {
+        disk.delete(log(groupId).resolve(REASON));
+        disk.syncDirectory(log(groupId));
+        disk.rename(log(groupId), raftDirectory.resolve(groupId.toString()));
+        disk.syncDirectory(raftDirectory);
+        disk.syncDirectory(quarantineDirectory);
+    }
+
     /** Deletes the Raft log of a quarantined group, and all copies if it was quarantined more than once. */
     void discard(UUID groupId) throws IOException {
         if (!Files.isDirectory(quarantineDirectory)) {

@@ -42,8 +42,9 @@ record RaftLogScan(
         Optional<String> unreadable = Optional.empty();
         try {
             if (disk.isDirectory(directory)) {
-                vote = VoteFile.read(disk, directory);
+                // The log comes first, because a recovery can use it without the vote.
                 saved = SavedLog.read(disk, directory);
+                vote = VoteFile.read(disk, directory);
             }
         } catch (CorruptLogException e) {
             unreadable = Optional.of(String.valueOf(e.getMessage()));

@@ -5,6 +5,7 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
+import io.raftlog.raft.QuarantinedCopy;
 import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
@@ -112,6 +113,11 @@ public final class StartGate implements AutoCloseable {
         return groups;
     }
 
+    /** Whether the group is one of {@link #present}. */
+    public boolean hasLog(UUID groupId) {
+        return disk.isDirectory(log(groupId));
+    }
+
     /** The quarantined groups, with the reason. */
     public Map<UUID, String> quarantined() {
         return Map.copyOf(quarantined);
@@ -145,6 +151,12 @@ public final class StartGate implements AutoCloseable {
         Optional<EntryPosition> stopped = Optional.ofNullable(cleanlyStopped.remove(groupId));
         GateVerdict verdict = GateDecision.decide(scan, new LogLowerBounds(marked, restored, stopped, history));
         if (!(verdict instanceof GateVerdict.Open open)) {
+            if (scan.saved()
+                    .filter(saved -> saved.endIndex() < scan.log().endIndex())
+                    .isPresent()) {
+                // The journal is about to be emptied, and a recovery from a lost majority may need its entries.
+                scan.log().write(disk, log(groupId));
+            }
             quarantine(groupId, ((Quarantine) verdict).reason());
             return Optional.empty();
         }
@@ -189,6 +201,60 @@ public final class StartGate implements AutoCloseable {
             VoteFile.open(disk, log(groupId)).save(new Vote(term, ""));
             saved.followedBy(term, entries).write(disk, log(groupId));
         }
+    }
+
+    /**
+     * Reads what a replica still has that is quarantined or has no Raft log, and removes nothing. Returns empty if that is nothing usable.
+     *
+     * @param files see {@link #admit}
+     * @param checkpoint the last entry of the state machine's checkpoint
+     */
+    public Optional<QuarantinedCopy> readQuarantined(
+            UUID groupId, Optional<ReplicaFiles> files, EntryPosition checkpoint) throws IOException {
+        return SalvagedLog.read(disk, quarantineDirectory.log(groupId), filesOf(groupId, files), checkpoint)
+                .map(SalvagedLog::copy);
+    }
+
+    /**
+     * Like {@link #append}, for a quarantined group, whose quarantine ends. The entries must make this replica the only voter.
+     * It stays quarantined until they are durable, so it never votes with what it has forgotten.
+     *
+     * @return false if {@link #readQuarantined} finds nothing usable
+     */
+    public boolean reinstate(
+            UUID groupId,
+            Optional<ReplicaFiles> files,
+            EntryPosition checkpoint,
+            long term,
+            List<LogEntryProto> entries)
+            throws IOException {
+        Path log = quarantineDirectory.log(groupId);
+        ReplicaFiles own = filesOf(groupId, files);
+        Optional<SalvagedLog> salvaged = SalvagedLog.read(disk, log, own, checkpoint);
+        if (salvaged.isEmpty()) {
+            return false;
+        }
+        own.force();
+        long lastTerm = salvaged.get().copy().last().term();
+        // After a crash the log may have the entries already. Their commands must not be applied twice.
+        List<LogEntryProto> missing = lastTerm < term ? entries : entries.subList(entries.size() - 1, entries.size());
+        salvaged.get().log().followedBy(Math.max(term, lastTerm), missing).write(disk, log);
+        // The vote may be damaged, and the mark names what this replica has lost. An only voter needs neither.
+        disk.delete(log.resolve(VoteFile.FILE));
+        VoteFile.open(disk, log).save(new Vote(Math.max(term, lastTerm), ""));
+        disk.delete(own.directory().resolve(DurableMark.FILE));
+        disk.syncDirectory(own.directory());
+        quarantineDirectory.release(groupId);
+        quarantined.remove(groupId);
+        LOG.warn(
+                "Raft group {} leaves its quarantine, and continues after {}",
+                groupId,
+                salvaged.get().copy().last());
+        return true;
+    }
+
+    private ReplicaFiles filesOf(UUID quarantinedGroup, Optional<ReplicaFiles> files) {
+        return files.orElse(() -> quarantineDirectory.log(quarantinedGroup));
     }
 
     /** Durably creates an empty Raft log whose replica begins in the given term, without a vote. */

@@ -3,11 +3,13 @@ package io.raftlog.raft.host;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
+import io.raftlog.raft.QuarantinedCopy;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.gate.DurableMark;
 import io.raftlog.raft.gate.StartGate;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -29,6 +31,9 @@ final class GatedGroups implements AutoCloseable {
     private final StartGate gate;
     private final Function<UUID, ReplicatedStateMachine> machines;
     private final Map<UUID, Admitted> waiting = new ConcurrentHashMap<>();
+
+    /** What the quarantined replicas have. Reading that opens their files, which do not change. Guarded by this. */
+    private final Map<UUID, Optional<QuarantinedCopy>> copies = new HashMap<>();
 
     /** A state machine that passed the start gate, together with its durable mark. */
     record Admitted(ReplicatedStateMachine machine, DurableMark mark) {}
@@ -67,14 +72,11 @@ final class GatedGroups implements AutoCloseable {
         if (gate.quarantined().containsKey(groupId)) {
             return false;
         }
+        copies.remove(groupId);
         ReplicatedStateMachine machine;
         try {
-            machine = machines.apply(groupId);
-        } catch (RuntimeException e) {
-            Throwable corrupt = Throwables.getCausalChain(e).stream()
-                    .filter(CorruptLogException.class::isInstance)
-                    .findFirst()
-                    .orElseThrow(() -> e);
+            machine = machineOf(groupId);
+        } catch (CorruptLogException corrupt) {
             gate.quarantine(groupId, String.valueOf(corrupt.getMessage()));
             return false;
         }
@@ -88,6 +90,57 @@ final class GatedGroups implements AutoCloseable {
             if (!admitted) {
                 machine.closed();
             }
+        }
+    }
+
+    private ReplicatedStateMachine machineOf(UUID groupId) throws CorruptLogException {
+        try {
+            return machines.apply(groupId);
+        } catch (RuntimeException e) {
+            throw Throwables.getCausalChain(e).stream()
+                    .filter(CorruptLogException.class::isInstance)
+                    .map(CorruptLogException.class::cast)
+                    .findFirst()
+                    .orElseThrow(() -> e);
+        }
+    }
+
+    /** See {@link GroupRecovery#quarantinedCopy}. */
+    synchronized Optional<QuarantinedCopy> quarantinedCopy(UUID groupId) throws IOException {
+        if (gate.hasLog(groupId)) {
+            return Optional.empty();
+        }
+        Optional<QuarantinedCopy> copy = copies.get(groupId);
+        if (copy == null) {
+            copy = readQuarantined(groupId);
+            copies.put(groupId, copy);
+        }
+        return copy;
+    }
+
+    private Optional<QuarantinedCopy> readQuarantined(UUID groupId) throws IOException {
+        ReplicatedStateMachine machine;
+        try {
+            machine = machineOf(groupId);
+        } catch (CorruptLogException unusable) {
+            return Optional.empty();
+        }
+        try {
+            return gate.readQuarantined(
+                    groupId, machine.files(), restoredOf(machine).last());
+        } finally {
+            machine.closed();
+        }
+    }
+
+    /** See {@link StartGate#reinstate}. */
+    synchronized boolean reinstate(UUID groupId, long term, List<LogEntryProto> entries) throws IOException {
+        copies.remove(groupId);
+        ReplicatedStateMachine machine = machineOf(groupId);
+        try {
+            return gate.reinstate(groupId, machine.files(), restoredOf(machine).last(), term, entries);
+        } finally {
+            machine.closed();
         }
     }
 
@@ -149,6 +202,7 @@ final class GatedGroups implements AutoCloseable {
     }
 
     synchronized void discard(UUID groupId) throws IOException {
+        copies.remove(groupId);
         gate.discard(groupId);
     }
 

@@ -92,21 +92,32 @@ final class GroupLifecycle {
     }
 
     /**
-     * Closes a group, and appends entries of a new term to its Raft log.
+     * Closes a group, and appends entries of a new term to its Raft log. That ends a quarantine.
      *
-     * @throws GroupQuarantinedException if the replica's files cannot be trusted
+     * @throws GroupQuarantinedException if the replica has nothing usable
      */
     synchronized void append(UUID groupId, long term, List<LogEntryProto> entries) throws IOException {
         closeKeepingLog(groupId);
-        admit(groupId, ReplicaHistory.UNKNOWN);
-        gate.append(groupId, term, entries);
+        if (gate.quarantinedCopy(groupId).isPresent()) {
+            // Records without a Raft log, a checkpoint or a mark would pass the gate as those of a new replica.
+            gate.quarantine(groupId, "its Raft log is missing");
+        }
+        if (gate.admit(groupId, ReplicaHistory.UNKNOWN)) {
+            gate.append(groupId, term, entries);
+        } else if (!gate.reinstate(groupId, term, entries)) {
+            throw quarantined(groupId);
+        }
     }
 
     private void admit(UUID groupId, ReplicaHistory history) throws IOException {
         if (!gate.admit(groupId, history)) {
-            throw new GroupQuarantinedException(
-                    groupId, String.valueOf(gate.quarantined().get(groupId)));
+            throw quarantined(groupId);
         }
+    }
+
+    private GroupQuarantinedException quarantined(UUID groupId) {
+        return new GroupQuarantinedException(
+                groupId, String.valueOf(gate.quarantined().get(groupId)));
     }
 
     synchronized void quarantine(UUID groupId, String reason) throws IOException {

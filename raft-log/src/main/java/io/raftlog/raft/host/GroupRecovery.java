@@ -2,6 +2,7 @@ package io.raftlog.raft.host;
 
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.GroupQuarantinedException;
+import io.raftlog.raft.QuarantinedCopy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaPosition;
 import io.raftlog.raft.ReplicaState;
@@ -33,8 +34,10 @@ public final class GroupRecovery {
     private final RaftServer server;
     private final ElectionTrigger elections;
     private final GroupLifecycle lifecycle;
+    private final GatedGroups gate;
 
-    GroupRecovery(RaftServer server, ElectionTrigger elections, GroupLifecycle lifecycle) {
+    GroupRecovery(RaftServer server, ElectionTrigger elections, GroupLifecycle lifecycle, GatedGroups gate) {
+        this.gate = gate;
         this.server = server;
         this.elections = elections;
         this.lifecycle = lifecycle;
@@ -61,6 +64,14 @@ public final class GroupRecovery {
     }
 
     /**
+     * Returns what a quarantined replica still has; empty if that is nothing usable, or if it is not quarantined. A replica
+     * without a Raft log counts as quarantined. The first call opens and closes its state machine.
+     */
+    public Optional<QuarantinedCopy> quarantinedCopy(UUID groupId) throws IOException {
+        return gate.quarantinedCopy(groupId);
+    }
+
+    /**
      * Returns the commands after {@code index} in the local Raft log, committed or not.
      *
      * @throws IOException if the group is not open, or some of these entries are purged or truncated meanwhile
@@ -83,12 +94,13 @@ public final class GroupRecovery {
     /**
      * Durably makes the local replica the only voter of its group, and leaves the group closed. When the replica is
      * reopened, it elects itself and commits its whole log. Entries that only other replicas have are lost. A missing
-     * replica is created empty. Idempotent for a given term, so a caller can repeat the call after a crash.
+     * replica is created empty, and a quarantined one continues with its {@link #quarantinedCopy}.
+     * Idempotent for a given term, so a caller can repeat the call after a crash.
      *
      * @param term must be higher than any term that a replica of the group has used
      * @param commands the commands to append atomically with the new configuration. They are applied before any later
      *     proposal
-     * @throws GroupQuarantinedException if the replica's files cannot be trusted
+     * @throws GroupQuarantinedException if the replica is quarantined and has nothing usable
      */
     public void takeOver(UUID groupId, RaftMember self, long term, List<ByteBuffer> commands) throws IOException {
         boolean done = state(groupId)

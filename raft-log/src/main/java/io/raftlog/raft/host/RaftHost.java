@@ -375,7 +375,7 @@ public final class RaftHost implements AutoCloseable {
     }
 
     public GroupRecovery recovery() {
-        return new GroupRecovery(server, elections, lifecycle);
+        return new GroupRecovery(server, elections, lifecycle, gate);
     }
 
     public RaftPeers peers() {

@@ -1,14 +1,14 @@
 package io.raftlog.raft.transport;
 
-import java.util.function.IntFunction;
-import io.raftlog.raft.RemoteFailureException;
-import io.raftlog.model.NodeAddress;
 import io.raftlog.common.ThrottledLog;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.ClusterNodes;
+import io.raftlog.raft.RemoteFailureException;
 import io.raftlog.raft.RemoteGroupState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.server.DivisionInfo;
@@ -127,7 +127,8 @@ final class PeerAdmission {
             throw new IOException("the connection began with " + first.kind() + " instead of a handshake");
         }
         Handshake caller = Handshake.read(first.bytes());
-        // A second process gets no handshake either, because the epoch in it would make that process quarantine its replicas.
+        // A second process gets no handshake either, because the epoch in it would make that process quarantine its
+        // replicas.
         Optional<String> refusal = unproven(caller, socket).or(() -> inUse(caller, first.call(), holders));
         if (refusal.isPresent()) {
             socket.write(Frame.ofText(FrameKind.FAILED, first.call(), refusal.get()));

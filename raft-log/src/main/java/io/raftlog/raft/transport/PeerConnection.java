@@ -51,7 +51,10 @@ final class PeerConnection {
      */
     void identify(PeerAdmission admission) throws IOException {
         try {
-            var reply = call(FrameKind.IDENTIFY, admission.incarnation(), admission.handshakeFor(name).toPayload());
+            var reply = call(
+                    FrameKind.IDENTIFY,
+                    admission.incarnation(),
+                    admission.handshakeFor(name).toPayload());
             admission.checkReply(name, socket, PeerTransport.await(reply, FrameSocket.CONNECT_TIMEOUT_MS));
         } catch (RemoteFailureException e) {
             close(e);

@@ -1,6 +1,5 @@
 package io.raftlog.raft.transport;
 
-import java.util.Optional;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.DiscardUnknownFieldsParser;
@@ -16,6 +15,7 @@ import io.raftlog.raft.RemoteFailureException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;

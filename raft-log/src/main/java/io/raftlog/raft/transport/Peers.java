@@ -32,7 +32,8 @@ final class Peers {
     private static final long CONNECT_ATTEMPT_TIMEOUT_MS = 2 * FrameSocket.CONNECT_TIMEOUT_MS;
 
     /** A failed attempt that took this long met silence, and not a closed port. */
-    private static final long SILENCE_NANOS = Duration.ofMillis(FrameSocket.CONNECT_TIMEOUT_MS / 2).toNanos();
+    private static final long SILENCE_NANOS =
+            Duration.ofMillis(FrameSocket.CONNECT_TIMEOUT_MS / 2).toNanos();
 
     private static final Duration HOLDER_TIMEOUT = Duration.ofSeconds(3);
 

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +31,11 @@ public final class KnownVoters {
 
     private record Learnt(VoterView view, List<RaftMember> voters) {}
 
+    /** What this node's quarantined replica knows. */
+    private record Recalled(List<RaftMember> nodes, Set<Integer> voters) {}
+
     private final ChecksummedFile file;
+    private volatile Recalled recalled = new Recalled(List.of(), Set.of());
     private volatile List<RaftMember> saved = List.of();
     private volatile Learnt learnt = new Learnt(VoterView.getDefaultInstance(), List.of());
 
@@ -49,10 +54,28 @@ public final class KnownVoters {
         return view.getVotersList().stream().map(Generation::member).toList();
     }
 
+    /**
+     * Records what this node's quarantined replica knows, until a leader's view replaces it.
+     *
+     * @param voters empty if they are not known; all nodes then count as voters
+     */
+    public void recall(List<RaftMember> nodes, Set<Integer> voters) {
+        recalled = new Recalled(
+                nodes, voters.isEmpty() ? nodes.stream().map(RaftMember::nodeId).collect(Collectors.toSet()) : voters);
+    }
+
+    /** The voters from {@link #recall}; empty unless this node has quarantined metadata that a recovery can use. */
+    public Set<Integer> recalledVoters() {
+        return recalled.voters();
+    }
+
     /** Adopts a view, unless it is older than the current one. */
     public synchronized void learn(VoterView view) {
         if (view.getVotersCount() > 0 && view.getIndex() >= learnt.view().getIndex()) {
             learnt = new Learnt(view, membersOf(view));
+            if (view.getSettled()) {
+                recall(List.of(), Set.of());
+            }
         }
     }
 
@@ -66,10 +89,12 @@ public final class KnownVoters {
         return learnt.voters().stream().map(RaftMember::nodeId).collect(Collectors.toUnmodifiableSet());
     }
 
-    /** The voters of the latest view, or those in the file until there is a view. */
+    /** The voters of the latest view, or those in the file until there is a view; and the nodes from {@link #recall}. */
     public List<RaftMember> contacts() {
         List<RaftMember> voters = learnt.voters();
-        return voters.isEmpty() ? saved : voters;
+        return Stream.concat((voters.isEmpty() ? saved : voters).stream(), recalled.nodes().stream())
+                .distinct()
+                .toList();
     }
 
     /** Writes the voters to the file, durably, if they have changed. */

@@ -90,6 +90,11 @@ public final class MetadataRole implements AutoCloseable {
         return group.known().contacts().stream().anyMatch(voter -> voter.nodeId() != nodeId);
     }
 
+    /** Whether a recovery can continue with this node's quarantined replica. */
+    boolean hasUsableCopy() {
+        return !group.known().recalledVoters().isEmpty();
+    }
+
     /** The group's leader, as other nodes have last reported it. */
     Optional<RaftMember> reportedLeader() {
         VoterView view = group.known().view();

@@ -117,7 +117,10 @@ public final class Registration {
             if (state == MetadataReplica.State.WAITING) {
                 return RETRY_BACKOFF;
             }
-            if (state == MetadataReplica.State.LOST && replica.isOnlyFounder() && !role.knowsOtherVoters()) {
+            if (state == MetadataReplica.State.LOST
+                    && replica.isOnlyFounder()
+                    && !role.knowsOtherVoters()
+                    && !role.hasUsableCopy()) {
                 outcome.completeExceptionally(metadataLost());
                 return IDLE_DELAY;
             }

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -55,6 +56,10 @@ public final class LostMajorityCheck {
         metadata.host()
                 .membership(metadata.groupId())
                 .ifPresent(members -> presence.setOpen(true).addAllVoters(members.voters()));
+        Set<Integer> recalled = metadata.known().recalledVoters();
+        if (!presence.getOpen() && !recalled.isEmpty()) {
+            presence.setWritten(true).addAllVoters(recalled);
+        }
         return presence.build();
     }
 
@@ -81,11 +86,16 @@ public final class LostMajorityCheck {
 
     /**
      * Returns a notice if the metadata group has lost its majority. Only nodes that respond count as having lost their
-     * replica, because a silent node may come back with its replica intact.
+     * replica, because a silent node may come back with its replica intact. The voters of a quarantined replica count only if
+     * no open one has entries, because they may be out of date.
      */
     static Optional<StatusNotice> noticeOf(Map<Integer, MetadataPresence> nodes) {
         Optional<StatusNotice> notice = Optional.empty();
+        boolean anyOpen = nodes.values().stream().anyMatch(node -> node.getOpen() && node.getWritten());
         for (MetadataPresence holder : nodes.values()) {
+            if (anyOpen && !holder.getOpen()) {
+                continue;
+            }
             List<Integer> voters = holder.getVotersList().stream().sorted().toList();
             List<Integer> gone = voters.stream()
                     .filter(voter -> Optional.ofNullable(nodes.get(voter))
@@ -99,7 +109,8 @@ public final class LostMajorityCheck {
                         ErrorCode.MAJORITY_LOST,
                         "a majority is lost: of nodes " + voters + ", nodes " + gone
                                 + " run without their metadata, and waiting does not help",
-                        "put their data directories back, or continue with what is left: raftlog cluster recover",
+                        "put their current data directories back, or continue with the best copies that are left:"
+                                + " raftlog cluster recover",
                         Severity.PROBLEM));
             }
         }

@@ -29,6 +29,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.PeerPort;
+import io.raftlog.raft.QuarantinedCopy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaState;
 import io.raftlog.raft.host.GroupRecovery;
@@ -168,6 +169,10 @@ public final class Survivor implements AutoCloseable {
         survey.setMetadata(own.map(Survivor::describe).orElseGet(() -> describeNotOpen(metadataGroup)));
         if (own.isPresent()) {
             survey.setImage(replay(own.get().last()));
+        } else {
+            QuarantinedMetadata.read(metadata.host(), metadataGroup, directory)
+                    .ifPresent(found ->
+                            survey.setImage(found.image()).getMetadataBuilder().setCopy(describe(found.copy())));
         }
 
         if (request.getUnreachableCount() > 0) {
@@ -178,7 +183,11 @@ public final class Survivor implements AutoCloseable {
         metadata.host().quarantined().keySet().stream()
                 .filter(group -> !group.equals(metadataGroup))
                 .forEach(group -> partitions.add(PartitionId.fromUuid(group)));
-        partitions.forEach(id -> survey.addReplicas(describe(id).setPartition(PartitionIds.toProto(id))));
+        for (PartitionId id : partitions) {
+            ReplicaSurvey.Builder replica = describe(id).setPartition(PartitionIds.toProto(id));
+            groups.quarantinedCopy(id.asUuid()).ifPresent(copy -> replica.setCopy(describe(copy)));
+            survey.addReplicas(replica);
+        }
         return survey.build();
     }
 
@@ -280,6 +289,15 @@ public final class Survivor implements AutoCloseable {
                 .setLastIndex(state.last().index())
                 .addAllVoters(state.voters())
                 .addAllPreviousVoters(state.previousVoters());
+    }
+
+    private static ReplicaSurvey.Builder describe(QuarantinedCopy copy) {
+        return ReplicaSurvey.newBuilder()
+                .setQuarantined(true)
+                .setLastTerm(copy.last().term())
+                .setLastIndex(copy.last().index())
+                .setHighWatermark(copy.committedOffset())
+                .setEndOffset(copy.endOffset());
     }
 
     /**

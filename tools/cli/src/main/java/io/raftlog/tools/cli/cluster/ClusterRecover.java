@@ -138,7 +138,7 @@ final class ClusterRecover extends ChangingSubcommand {
         for (RecoveryReport.AbandonedReplica replica : plan.abandoned()) {
             String what = replica.partition().isEmpty()
                     ? "a partition whose creation is lost"
-                    : "the damaged replica of " + replica.partition();
+                    : "a replica of " + replica.partition();
             lines.add("not used: " + what + "; node " + replica.nodeId() + " keeps its files in data.dir/"
                     + replica.directory());
         }

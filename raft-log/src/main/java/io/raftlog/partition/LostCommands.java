@@ -1,0 +1,86 @@
+package io.raftlog.partition;
+
+import io.raftlog.log.OffsetDeletedException;
+import io.raftlog.log.PartitionLog;
+import io.raftlog.log.StoredBatches;
+import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.partition.PartitionLogCommand.AppendBatches;
+import io.raftlog.raft.ReplicaFiles.Rebuilt;
+import io.raftlog.record.CorruptBatchException;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
+import io.raftlog.record.TransactionMarker;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Rebuilds the commands of a lost Raft log from the batches in the partition's log. A batch has all that its command had,
+ * except the owner of its producer and the number of its transaction.
+ */
+final class LostCommands {
+    /** The batches of one read fit into one command, however small they are. */
+    private static final int READ_BYTES = PartitionLogCommandCodec.MAX_COMMAND_BYTES / 2;
+
+    /** Below the number of any transaction. So one that stays open has no known outcome, and is aborted and reported. */
+    private static final long UNKNOWN_TRANSACTION = -1;
+
+    /** Every version reads the format of this level. */
+    private static final int CLUSTER_LEVEL = 1;
+
+    private LostCommands() {}
+
+    /** See {@link io.raftlog.raft.ReplicaFiles#commandsFrom}. */
+    static Optional<List<Rebuilt>> rebuild(PartitionLog log, long from, long termBefore) throws IOException {
+        List<Rebuilt> commands = new ArrayList<>();
+        long term = Math.max(1, termBefore);
+        try {
+            for (long offset = from; offset < log.endOffset(); ) {
+                List<RecordBatch> batches = batchesOfOneTerm(log, offset);
+                if (batches.isEmpty() || batches.get(0).baseOffset() != offset) {
+                    return Optional.empty();
+                }
+                if (batches.get(0).leaderEpoch() < term) {
+                    return offset == from && termBefore > 0 ? Optional.of(List.of()) : Optional.empty();
+                }
+                term = batches.get(0).leaderEpoch();
+                var append = new AppendBatches(
+                        term,
+                        offset,
+                        batches.stream().map(LostCommands::describe).toList());
+                commands.add(
+                        new Rebuilt(term, PartitionLogCommandCodec.encode(append, CLUSTER_LEVEL), append.sizeBytes()));
+                offset = append.nextOffset();
+            }
+        } catch (OffsetDeletedException | CorruptLogException | CorruptBatchException e) {
+            return Optional.empty();
+        }
+        return Optional.of(commands);
+    }
+
+    private static List<RecordBatch> batchesOfOneTerm(PartitionLog log, long offset) throws IOException {
+        ByteBuffer bytes;
+        try (StoredBatches found = log.find(offset, log.endOffset(), READ_BYTES)) {
+            bytes = found.read();
+        }
+        List<RecordBatch> batches = new ArrayList<>();
+        for (RecordBatch batch : RecordBatches.in(bytes)) {
+            if (!batches.isEmpty() && batch.leaderEpoch() != batches.get(0).leaderEpoch()) {
+                break;
+            }
+            batches.add(batch);
+        }
+        return batches;
+    }
+
+    private static BatchMeta describe(RecordBatch batch) {
+        Optional<TransactionMarker> marker = TransactionMarker.in(batch);
+        if (batch.isControl() && marker.isEmpty()) {
+            throw new CorruptBatchException("compaction has removed the marker at offset " + batch.baseOffset());
+        }
+        BatchMeta meta = BatchMeta.of(batch);
+        return batch.isTransactional() ? meta.in(new TransactionPart(UNKNOWN_TRANSACTION, marker.orElse(null))) : meta;
+    }
+}
