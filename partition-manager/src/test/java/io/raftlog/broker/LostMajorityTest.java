@@ -212,7 +212,7 @@ class LostMajorityTest {
             nodes.append(behind, "not on node 1");
             nodes.close();
             for (int nodeId : List.of(1, 2, 3)) {
-                nodes.files(nodeId).damageCheckpoint(NodeFiles.groupOf(broken));
+                nodes.files(nodeId).breakSegments(NodeFiles.groupOf(broken));
                 nodes.files(nodeId).loseVotes(NodeFiles.groupOf(voteless));
                 if (nodeId != 1) {
                     nodes.files(nodeId).loseRaftLog(NodeFiles.groupOf(behind));
@@ -292,6 +292,34 @@ class LostMajorityTest {
         }
     }
 
+    @Slow("fills segments, and recovers their partition")
+    @Test
+    void theOnlyReplicaContinuesFromItsFirstSegmentAfterItsCheckpointIsDamaged() throws Exception {
+        try (var nodes = new TestCluster(folder, 1)
+                .with(Map.of("retention.check.interval.ms", "100"))
+                .start()) {
+            PartitionId id = nodes.createPartition("orders", Map.of("retention.bytes", "1"));
+            for (int batch = 0; batch < 2; batch++) {
+                nodes.append(id, "x".repeat(600_000));
+            }
+            nodes.append(id, "kept");
+            Path first = nodes.files(1)
+                    .root()
+                    .resolve("partitions/" + NodeFiles.groupOf(id) + "/" + "0".repeat(20) + ".log");
+            eventually().until(() -> !Files.exists(first));
+            nodes.setConfig("orders", "retention.bytes", "-1");
+            nodes.close();
+            nodes.files(1).damageCheckpoint(NodeFiles.groupOf(id));
+            nodes.start();
+
+            assertThat(recover(nodes, 1).getPartitions(0).getEndOffset()).isEqualTo(3);
+
+            assertThat(nodes.append(id, "new")).isEqualTo(3);
+            nodes.restartAll();
+            assertThat(TestClient.read(nodes.fetch(id, 2).getBatches())).containsExactly("2=kept", "3=new");
+        }
+    }
+
     /**
      * The test interrupts a node's recovery by making a write fail. It makes a node repeat a step by restoring the
      * node's earlier {@code generation} file.
@@ -311,7 +339,7 @@ class LostMajorityTest {
             nodes.files(2).loseMetadata();
             nodes.files(2).loseReplica(NodeFiles.groupOf(id));
             nodes.files(2).loseReplica(NodeFiles.groupOf(damaged));
-            nodes.files(1).damageCheckpoint(NodeFiles.groupOf(damaged));
+            nodes.files(1).breakSegments(NodeFiles.groupOf(damaged));
             nodes.launch(1);
             nodes.launch(2);
             RecoverResponse plan = eventually().until(() -> plan(nodes, 2), response -> !response.hasError());

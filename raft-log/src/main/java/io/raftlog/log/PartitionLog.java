@@ -99,6 +99,13 @@ public final class PartitionLog implements Closeable {
         return Optional.of(log);
     }
 
+    /** Returns the base offset of the first segment of a log that is not open; empty if it has no segment. */
+    public static Optional<Long> startOffsetIn(Disk disk, Path directory) throws IOException {
+        return disk.list(directory).stream()
+                .flatMap(name -> SegmentFiles.baseOfLog(name).or(() -> SegmentFiles.baseOfSwap(name)).stream())
+                .min(Long::compare);
+    }
+
     public Path directory() {
         return directory;
     }

@@ -4,7 +4,10 @@ import io.raftlog.log.OffsetDeletedException;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
+import io.raftlog.partition.v1.StoredQueues;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ReplicaFiles.Rebuilt;
 import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
@@ -12,15 +15,20 @@ import io.raftlog.record.RecordBatches;
 import io.raftlog.record.TransactionMarker;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Rebuilds the commands of a lost Raft log from the batches in the partition's log. A batch has all that its command had,
  * except the owner of its producer and the number of its transaction.
  */
-final class LostCommands {
+public final class LostCommands {
+    private static final Logger LOG = LoggerFactory.getLogger(LostCommands.class);
+
     /** The batches of one read fit into one command, however small they are. */
     private static final int READ_BYTES = PartitionLogCommandCodec.MAX_COMMAND_BYTES / 2;
 
@@ -31,6 +39,32 @@ final class LostCommands {
     private static final int CLUSTER_LEVEL = 1;
 
     private LostCommands() {}
+
+    /**
+     * Gives a quarantined replica whose checkpoint is damaged or lost one of the empty state before its first segment. The commands
+     * for all its batches can then be rebuilt. Does nothing if the replica opens as it is.
+     */
+    public static void replaceLostCheckpoint(Disk disk, Path directory) throws IOException {
+        Optional<Long> start =
+                disk.isDirectory(directory) ? PartitionLog.startOffsetIn(disk, directory) : Optional.empty();
+        var file = new CheckpointFile(disk, directory);
+        try {
+            if (start.isEmpty() || file.read().isPresent() || start.get() == 0) {
+                return;
+            }
+        } catch (CorruptLogException damaged) {
+            LOG.warn("the state of a quarantined replica is rebuilt from its batches: {}", damaged.getMessage());
+        }
+        // The first entry of a Raft log is a configuration, and so changes no state.
+        var empty = new PartitionCheckpoint(
+                new EntryPosition(1, 0),
+                start.get(),
+                start.get(),
+                List.of(),
+                new ProducerTable(),
+                StoredQueues.getDefaultInstance());
+        file.write(empty, CLUSTER_LEVEL);
+    }
 
     /** See {@link io.raftlog.raft.ReplicaFiles#commandsFrom}. */
     static Optional<List<Rebuilt>> rebuild(PartitionLog log, long from, long termBefore) throws IOException {

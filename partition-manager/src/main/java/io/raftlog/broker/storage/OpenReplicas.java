@@ -3,6 +3,7 @@ package io.raftlog.broker.storage;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.LogMaintainer;
+import io.raftlog.partition.LostCommands;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.partition.seed.SeedOffer;
 import io.raftlog.partition.seed.SeedOffers;
@@ -62,6 +63,11 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         } catch (IOException e) {
             throw new UncheckedIOException("cannot open partition " + id + " in " + directory.partition(id), e);
         }
+    }
+
+    /** See {@link LostCommands#replaceLostCheckpoint}. The replica must be quarantined. The lock only orders the writes. */
+    public synchronized void replaceLostCheckpoint(PartitionId id) throws IOException {
+        LostCommands.replaceLostCheckpoint(directory.disk(), directory.partition(id));
     }
 
     /** Makes all replicas opened so far available to requests, except those of the given Raft groups. */

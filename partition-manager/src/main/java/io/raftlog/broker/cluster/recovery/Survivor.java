@@ -180,9 +180,12 @@ public final class Survivor implements AutoCloseable {
         }
 
         Set<PartitionId> partitions = new HashSet<>(replicas.onDisk());
-        metadata.host().quarantined().keySet().stream()
-                .filter(group -> !group.equals(metadataGroup))
-                .forEach(group -> partitions.add(PartitionId.fromUuid(group)));
+        for (UUID group : metadata.host().quarantined().keySet()) {
+            if (!group.equals(metadataGroup)) {
+                partitions.add(PartitionId.fromUuid(group));
+                replicas.replaceLostCheckpoint(PartitionId.fromUuid(group));
+            }
+        }
         for (PartitionId id : partitions) {
             ReplicaSurvey.Builder replica = describe(id).setPartition(PartitionIds.toProto(id));
             groups.quarantinedCopy(id.asUuid()).ifPresent(copy -> replica.setCopy(describe(copy)));
