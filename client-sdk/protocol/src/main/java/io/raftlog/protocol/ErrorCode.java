@@ -166,6 +166,11 @@ public enum ErrorCode {
             false,
             NO_REQUEST,
             "A replica had committed entries that the others have lost. Its files are kept aside."),
+    RETIRED_COPY_KEPT(
+            4048,
+            false,
+            NO_REQUEST,
+            "The files of a former replica take disk space, because the partition's leader is not verified yet."),
     NODE_DOWN(
             4050,
             false,

@@ -26,6 +26,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Runs retention, compaction, the scrub, repairs and the deletion of retired copies for the replicas on this node. Each has its own thread.
@@ -73,6 +74,8 @@ public final class LogMaintenance implements AutoCloseable {
     private final PeriodicTask scrubTask;
     private final ReplicaRepairer repairer;
     private final PeriodicTask repairTask;
+    private final int nodeId;
+    private final RetiredCopies retired;
     private final PeriodicTask retirementTask;
     private final List<PeerPort.Registration> registrations;
 
@@ -116,7 +119,8 @@ public final class LogMaintenance implements AutoCloseable {
         this.repairer = new ReplicaRepairer(
                 config.nodeId(), replicas, directory, peers, images::latest, cluster.reports(), System::nanoTime);
         this.repairTask = tasks.create("repair-batches", repairer::run);
-        var retired = new RetiredCopies(
+        this.nodeId = config.nodeId();
+        this.retired = new RetiredCopies(
                 directory, replicas, scrub, images, cluster.port(), cluster.leaders(), System::nanoTime);
         this.retirementTask = tasks.create("retired-copies", retired::run);
         this.registrations = List.of(peers.serve(), retired.serve());
@@ -163,7 +167,8 @@ public final class LogMaintenance implements AutoCloseable {
     }
 
     public List<StatusNotice> notices() {
-        return repairer.notices();
+        return Stream.concat(repairer.notices().stream(), retired.notices(nodeId).stream())
+                .toList();
     }
 
     /**

@@ -3,6 +3,7 @@ package io.raftlog.broker.storage;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.PartitionId;
@@ -11,16 +12,20 @@ import io.raftlog.partition.RetiredCopy;
 import io.raftlog.peer.v1.VerifyReplicaRequest;
 import io.raftlog.peer.v1.VerifyReplicaResponse;
 import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +43,7 @@ import org.slf4j.LoggerFactory;
  *       moved to {@code abandoned/}.
  * </ul>
  *
- * <p>{@link #run} is confined to one thread. {@link #serve} is thread-safe.
+ * <p>{@link #run} is confined to one thread. The other methods are thread-safe.
  */
 final class RetiredCopies {
 
@@ -49,6 +54,10 @@ final class RetiredCopies {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
+
+    /** A copy that waits for longer is reported, because it takes disk space. */
+    private static final Duration WARNING_AGE = Duration.ofHours(1);
+
     private static final long MAX_AGE_MS = Duration.ofDays(365).toMillis();
 
     /** A copy that waits for its leader's verification. */
@@ -73,7 +82,7 @@ final class RetiredCopies {
     private final Function<PartitionId, Optional<Integer>> otherLeaders;
     private final LongSupplier nanoTime;
 
-    private final Map<RetiredCopy, Waiting> waiting = new HashMap<>();
+    private final Map<RetiredCopy, Waiting> waiting = new ConcurrentHashMap<>();
 
     /** @param otherLeaders the node that leads a partition, if it is another one */
     RetiredCopies(
@@ -115,6 +124,22 @@ final class RetiredCopies {
             response.addDamagedBuilder().setFromOffset(damaged.lowerEndpoint()).setToOffset(damaged.upperEndpoint());
         }
         return response.build();
+    }
+
+    List<StatusNotice> notices(int nodeId) {
+        List<Path> overdue = waiting.entrySet().stream()
+                .filter(entry -> nanoTime.getAsLong() - entry.getValue().seenNanos > WARNING_AGE.toNanos())
+                .map(entry -> entry.getKey().directory())
+                .sorted()
+                .toList();
+        return overdue.isEmpty()
+                ? List.of()
+                : List.of(new StatusNotice(
+                        ErrorCode.RETIRED_COPY_KEPT,
+                        "node " + nodeId + " has kept the files of a former replica for over an hour: " + overdue.get(0)
+                                + (overdue.size() > 1 ? " and " + (overdue.size() - 1) + " more" : ""),
+                        "they are deleted once the partition's leader runs 0.10.0 or later, and has verified its own files",
+                        Severity.WARNING));
     }
 
     /** Returns the delay before the next run. */

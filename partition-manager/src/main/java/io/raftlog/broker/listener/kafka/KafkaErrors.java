@@ -162,6 +162,7 @@ final class KafkaErrors {
                     CATCHING_UP,
                     NODE_IMPAIRED,
                     REPLICA_DIVERGED,
+                    RETIRED_COPY_KEPT,
                     NODE_DOWN,
                     REPAIR_BLOCKED,
                     MOVES_PAUSED,

@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,12 +14,14 @@ import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
@@ -104,6 +107,46 @@ class ClusterCommandsTest {
         assertThat(run.stdout()).contains("already has 1 replica");
         assertThat(run.run(onCluster("topic", "alter", "single", "-r", "3"))).isNotZero();
         assertThat(run.stderr()).contains("RL-1008", "start more nodes");
+    }
+
+    @Test
+    void aRecordWithoutAnIntactCopyIsNamedByHealthAndSkippedByItsCommand() throws IOException {
+        create("rotten", 1);
+        for (String value : List.of("before", "this one rots", "after")) {
+            assertThat(TestStdio.create(folder, Map.of(), value).run(onCluster("produce", "rotten")))
+                    .isZero();
+        }
+        try (Stream<Path> files = Files.walk(cluster.node(1).data().resolve("partitions"))) {
+            for (Path file :
+                    files.filter(each -> each.toString().endsWith(".log")).toList()) {
+                int at = Files.readString(file, ISO_8859_1).indexOf("this one rots");
+                if (at >= 0) {
+                    try (var segment = new RandomAccessFile(file.toFile(), "rw")) {
+                        segment.seek(at);
+                        segment.write('T');
+                    }
+                }
+            }
+        }
+        TestStdio consumer = TestStdio.create(folder, Map.of(), "");
+        var consumed = CompletableFuture.supplyAsync(
+                () -> consumer.run(onCluster("consume", "rotten", "--from", "start", "-n", "2")));
+
+        await().atMost(DEADLINE).pollInterval(POLL).untilAsserted(() -> {
+            TestStdio health = TestStdio.create(folder, Map.of(), "");
+            assertThat(health.run(onCluster("cluster", "health"))).isNotZero();
+            assertThat(health.stdout()).contains("raftlog partition skip rotten/0 --offsets 1 --apply");
+        });
+        assertThat(run.run(onCluster("partition", "skip", "rotten/0", "--offsets", "0-2")))
+                .isZero();
+        assertThat(run.stdout()).contains("would give up offset 1 of rotten/0");
+        assertThat(consumed).isNotDone();
+        assertThat(run.run(onCluster("partition", "skip", "rotten/0", "--offsets", "1", "--apply", "--yes")))
+                .as(run.stderr())
+                .isZero();
+
+        assertThat(consumed).succeedsWithin(DEADLINE).isEqualTo(0);
+        assertThat(consumer.stdout()).contains("before", "after").doesNotContain("one rots");
     }
 
     @Test

@@ -138,8 +138,13 @@ public record HealthView(
                 .flatMap(node -> node.status().stream())
                 .flatMap(status -> status.notices().stream())
                 .filter(notice -> notice.severity() == severity)
-                .map(NodeNotice::message)
+                .map(HealthView::describe)
                 .toList();
+    }
+
+    /** The hint about lost records has the command with their offsets, which the operator cannot know otherwise. */
+    private static String describe(NodeNotice notice) {
+        return notice.code() == ErrorCode.RECORDS_DAMAGED ? notice.message() + "; " + notice.hint() : notice.message();
     }
 
     private static List<String> maintenance(ClusterDescription cluster) {
