@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /**
  * Kills a node and corrupts one of its segment files, its saved Raft logs or its journal. Healing restarts the node, which must detect
- * the damage and rebuild the replica from the other nodes. A flipped bit may be detected only after the node has
+ * the damage, and repair or rebuild the replica from the other nodes. A flipped bit may be detected only after the node has
  * started serving, so {@link #awaitRepair(Testbed)} waits until the file has been repaired.
  *
  * @param seed the seed that selects the file and the position in it

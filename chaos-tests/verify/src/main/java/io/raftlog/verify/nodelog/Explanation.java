@@ -43,8 +43,7 @@ enum Explanation {
             Cause.OTHER_DIRECTORY),
 
     /**
-     * A bit was flipped in a file that is not read at startup. The damage is found later, by the scrubber or by a read
-     * for another replica.
+     * Committed batches were damaged or cut off. The start, the scrub or a read has found that, and the node repairs them.
      */
     DAMAGE_FOUND_BY_READING(
             "io.raftlog.broker.storage.ReplicaRepairer",
@@ -52,7 +51,7 @@ enum Explanation {
                     + "|the batch at offset \\d+ of \\S+ does not match its Raft entry)",
             "",
             "",
-            Cause.FLIPPED_BIT),
+            Cause.DAMAGED_RECORDS),
     /** A sector failed after a fetch had prefetched it. The client reconnects, and its next fetch reports the damage. */
     DAMAGE_FOUND_BY_SENDING(
             "io.raftlog.broker.listener.kafka.KafkaConnection",
@@ -67,7 +66,7 @@ enum Explanation {
             "\\S+ cannot be compacted; .*",
             "",
             ".*CorruptLogException: \\S+\\.log at byte \\d+: .*",
-            Cause.FLIPPED_BIT),
+            Cause.DAMAGED_RECORDS),
 
     /**
      * An fsync failed during compaction. No data is lost, because the old segments are kept until their replacement is
@@ -145,6 +144,7 @@ enum Explanation {
         FULL_DISK,
         OTHER_DIRECTORY,
         DAMAGED_FILE,
+        DAMAGED_RECORDS,
         FLIPPED_BIT;
 
         boolean matches(FaultPeriod fault, Instant time) {
@@ -154,6 +154,7 @@ enum Explanation {
                 case FAILED_FSYNC -> (kind == FaultKind.FSYNC || kind == FaultKind.BAD_SECTOR) && fault.covers(time);
                 case FULL_DISK -> kind == FaultKind.DISK_FULL && fault.covers(time);
                 case DAMAGED_FILE -> (kind == FaultKind.BIT_ROT || kind == FaultKind.TRUNCATE) && fault.covers(time);
+                case DAMAGED_RECORDS -> DAMAGED_FILE.matches(fault, time) || FLIPPED_BIT.matches(fault, time);
                 case OTHER_DIRECTORY -> (kind == FaultKind.ROLLBACK || kind == FaultKind.WIPE) && fault.covers(time);
                 case FLIPPED_BIT -> (kind == FaultKind.BIT_ROT || kind == FaultKind.BAD_SECTOR) && fault.covers(time);
             };

@@ -77,7 +77,7 @@ class NodeLogCheckerTest {
             caused by java.io.IOException: No space left on device
             """),
             entry(Explanation.DAMAGE_FOUND_BY_READING, """
-            2026-11-21T03:41:32.087Z ERROR [raftlog-scrub] i.r.b.storage.ReplicaScrubber: the replica of verify/2 on this node is \
+            2026-11-21T03:41:32.087Z ERROR [raftlog-scrub] i.r.b.storage.ReplicaRepairer: the replica of verify/2 on this node is \
             damaged: /n/data/partitions/75bd87bc-1302-4180-b92d-68f000000003/00000000000000000000.log at byte 2556168: the batch \
             at offset 6514 has a wrong CRC
             """),
@@ -133,7 +133,7 @@ class NodeLogCheckerTest {
     @Test
     void damageFoundWhileReadingForAFollowerIsExplained() {
         LogRecord record = only("""
-            2026-11-21T03:41:40.672Z ERROR [replica-scrub] i.r.b.storage.ReplicaScrubber: the replica of verify/1 on this \
+            2026-11-21T03:41:40.672Z ERROR [replica-scrub] i.r.b.storage.ReplicaRepairer: the replica of verify/1 on this \
             node is damaged: the batch at offset 1400 of /n/data/partitions/224b does not match its Raft entry
             """);
 
