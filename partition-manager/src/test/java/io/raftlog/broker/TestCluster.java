@@ -367,7 +367,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /** Creates a topic with one partition, and waits until the cluster is stable. */
-    PartitionId createPartition(String name) {
+    public PartitionId createPartition(String name) {
         return createPartition(name, Map.of());
     }
 
@@ -411,7 +411,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /** Appends one batch exactly once, even if its leader changes meanwhile. Returns its base offset. */
-    long append(PartitionId id, String... values) {
+    public long append(PartitionId id, String... values) {
         return produce(id, TestClient.batch(newProducerId(), 0, values)).getBaseOffset();
     }
 

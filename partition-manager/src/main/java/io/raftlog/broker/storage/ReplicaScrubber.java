@@ -91,6 +91,9 @@ final class ReplicaScrubber {
 
     private long savedNanos;
 
+    /** The size of all replicas when they last changed or the progress was saved. */
+    private long totalBytes;
+
     /** @param replicas the serving replicas; a rebuilt replica is a new object */
     ReplicaScrubber(
             Supplier<Collection<PartitionReplica>> replicas,
@@ -115,16 +118,18 @@ final class ReplicaScrubber {
         if (open.size() != scrubs.size() || !scrubs.keySet().containsAll(open)) {
             scrubs.keySet().retainAll(Set.copyOf(open));
             open.forEach(replica -> scrubs.computeIfAbsent(replica, this::resume));
+            totalBytes = measure();
         }
         long nowMs = clock.millis();
         Optional<Scrub> next = scrubs.values().stream()
                 .filter(scrub -> isDue(scrub, nowMs))
                 .min(Comparator.comparing((Scrub scrub) -> scrub.wanted == null)
                         .thenComparing(scrub -> !scrub.progress.inProgress())
-                        .thenComparing(scrub -> scrub.progress.checkedMs()));
+                        .thenComparing(scrub -> scrub.progress.passBeganMs()));
         boolean advanced = next.isPresent() && advance(next.get(), nowMs);
         if (nanoTime.getAsLong() - savedNanos >= SAVE_INTERVAL.toNanos()) {
             save();
+            totalBytes = measure();
         }
         return advanced ? Duration.ZERO : POLL_INTERVAL;
     }
@@ -179,11 +184,14 @@ final class ReplicaScrubber {
         return true;
     }
 
-    private IoThrottle throttle() {
-        long bytes = scrubs.keySet().stream()
+    private long measure() {
+        return scrubs.keySet().stream()
                 .mapToLong(replica -> replica.bytesFrom(0))
                 .sum();
-        double needed = 2_000.0 * bytes / Math.max(1, pace.interval().toMillis());
+    }
+
+    private IoThrottle throttle() {
+        double needed = 2_000.0 * totalBytes / Math.max(1, pace.interval().toMillis());
         double speedUp = Math.max(1, needed / MIN_BYTES_PER_SECOND);
         return read -> pace.throttle().acquire((long) Math.ceil(read / speedUp));
     }
