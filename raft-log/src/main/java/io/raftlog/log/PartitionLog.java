@@ -62,14 +62,14 @@ public final class PartitionLog implements Closeable {
      */
     public static PartitionLog open(Path directory, LogSettings settings, Disk disk) throws IOException {
         PartitionLog log = open(directory, settings, disk, CheckpointedExtent.NONE);
-        log.access.write(log::cutTornTail);
+        log.cutTornTail();
         return log;
     }
 
     /**
      * Like {@link #open(Path, LogSettings, Disk)}, but skips the CRC check of batches that are durable according to a
-     * checkpoint. Damage among them does not prevent the opening; see {@link #inspection}. A torn tail stays in the file until the next
-     * append or roll, because only the Raft log can tell whether it has committed batches.
+     * checkpoint. Damage among them does not prevent the opening; see {@link #inspection}. A torn tail stays in the file until
+     * {@link #cutTornTail}, an append or a roll, because only the Raft log can tell whether it has committed batches.
      *
      * @throws CorruptLogException if no segment is left, or a sealed one is damaged after the checkpoint
      */
@@ -236,13 +236,14 @@ public final class PartitionLog implements Closeable {
         });
     }
 
-    private void cutTornTail() throws IOException {
+    /** Durably removes what is left of the torn tail. Called by the writer. */
+    public void cutTornTail() throws IOException {
         if (tornBytes > 0) {
-            access.force(() -> {
+            access.write(() -> access.force(() -> {
                 view.active().file().truncate(view.activeBytes());
                 view.active().force();
-            });
-            tornBytes = 0;
+                tornBytes = 0;
+            }));
         }
     }
 

@@ -179,7 +179,7 @@ public final class SegmentIndexes {
                 return Evidence.CHECKSUM;
             }
             var comparison = new IndexComparison(disk, files, logBytes, this);
-            boolean matches = checksum.isPresent() || logBytes <= MAX_SCANNED_BYTES
+            boolean matches = (checksum.isPresent() || logBytes <= MAX_SCANNED_BYTES)
                     ? comparison.matchesBatches(covered, below)
                     : comparison.matchesMarkers();
             return matches ? Evidence.COMPARED : Evidence.MISMATCH;

@@ -81,6 +81,8 @@ record TimeSearch(long timestampMs, long fromOffset, long endOffset) {
 
     private Optional<FoundOffset> in(Segment segment, BatchCursor cursor) throws IOException {
         while (cursor.nextTo(fromOffset) && cursor.nextOffset() <= endOffset) {
+            // A damaged timestamp would make the search pass the batch, and so would the consumer.
+            cursor.requireCrc();
             if (matches(cursor.header())) {
                 Optional<FoundOffset> found = in(cursor, segment);
                 if (found.isPresent()) {
@@ -92,7 +94,6 @@ record TimeSearch(long timestampMs, long fromOffset, long endOffset) {
     }
 
     private Optional<FoundOffset> in(BatchCursor cursor, Segment segment) throws IOException {
-        cursor.requireCrc();
         try (RecordScanner record = RecordScanner.withoutKeys(cursor.batch())) {
             while (record.next()) {
                 long timestamp = Math.max(RecordBatch.NO_TIMESTAMP, record.timestamp());

@@ -3,7 +3,10 @@ package io.raftlog.partition;
 import io.raftlog.partition.queue.PartitionQueues;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.RecordBatch;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; changed by the apply thread alone.
  */
 final class AppliedCommands {
+    private static final Comparator<EpochStart> BY_START_OFFSET = Comparator.comparingLong(EpochStart::startOffset);
+
     private final PartitionState state;
     private @Nullable EntryPosition position;
     private volatile long nextOffset;
@@ -85,9 +90,14 @@ final class AppliedCommands {
 
     /** The leader epoch of an applied record; {@link RecordBatch#NO_LEADER_EPOCH} if it is deleted or not applied yet. */
     synchronized int epochOf(long offset) {
-        return offset < logStartOffset
-                ? RecordBatch.NO_LEADER_EPOCH
-                : state.epochAt(offset, RecordBatch.NO_LEADER_EPOCH);
+        if (offset < logStartOffset || offset >= nextOffset) {
+            return RecordBatch.NO_LEADER_EPOCH;
+        }
+        // Each batch that is read asks, and a log may have thousands of epochs.
+        List<EpochStart> epochs = state.epochs();
+        int found = Collections.binarySearch(epochs, new EpochStart(0, offset), BY_START_OFFSET);
+        int floor = found >= 0 ? found : -found - 2;
+        return floor < 0 ? RecordBatch.NO_LEADER_EPOCH : epochs.get(floor).epoch();
     }
 
     synchronized PartitionState speculativeCopy(InFlightProducers producers) {

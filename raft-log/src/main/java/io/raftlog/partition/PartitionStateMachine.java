@@ -212,6 +212,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     @Override
     public void opened(RaftGroupHandle group) {
         this.group = group;
+        // The start gate has taken all entries from it that the Raft log has.
+        withFiles(current -> current.log().cutTornTail());
         if (seed != null) {
             seed.continues(this);
         }

@@ -26,8 +26,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the batches of one acquisition, and collects those that the worker gets. Each is checked against its CRC first: a
- * damaged header could make the queue pass a record, and Kafka's consumer rejects the records of a damaged batch.
+ * Reads the batches of one acquisition, and collects those that the worker gets.
  *
  * <p>Not thread-safe. Reads throw {@link UncheckedIOException}.
  */
@@ -83,9 +82,6 @@ public final class QueueBatches implements QueueReader {
             }
             if (batch == null) {
                 return Optional.empty();
-            }
-            if (batch.baseOffset() > offset || !batch.crcMatches()) {
-                throw new CorruptBatchException("the batch with offset " + offset + " is missing or has a wrong CRC");
             }
             current = batch;
             isKept = false;

@@ -12,6 +12,7 @@ import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
 import io.raftlog.protocol.ErrorCode;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -186,7 +187,11 @@ public final class ListOffsetsHandler {
                         "too many searches by time are waiting for " + routing.name(id),
                         "try again shortly");
             }
-            return task.get();
+            try {
+                return task.get();
+            } catch (UncheckedIOException e) {
+                throw routing.unreadable(id, e);
+            }
         });
     }
 
