@@ -164,8 +164,8 @@ class CopiedDirectoriesTest {
             eventually()
                     .untilAsserted(() -> assertThat(nodes.status(1).getNoticesList())
                             .filteredOn(notice -> notice.getCode() == ErrorCode.MAJORITY_LOST.id())
-                            .extracting(Notice::getHint)
-                            .anyMatch(hint -> hint.contains("raftlog cluster recover")));
+                            .extracting(Notice::getMessage)
+                            .anyMatch(message -> message.contains("raftlog cluster recover")));
             RecoverResponse plan = eventually()
                     .until(() -> recover(nodes, RecoverRequest.newBuilder()), response -> !response.hasError());
 

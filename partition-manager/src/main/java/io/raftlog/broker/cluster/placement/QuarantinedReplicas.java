@@ -23,6 +23,9 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 public final class QuarantinedReplicas {
+    /** It is part of the message, because {@code cluster health} prints no hints. */
+    private static final String WITHOUT_MAJORITY = "if its majority is lost for good, see raftlog cluster recover";
+
     private final int nodeId;
     private final Path raftDirectory;
     private final UUID metadataGroup;
@@ -76,7 +79,7 @@ public final class QuarantinedReplicas {
                 + reason.map(why -> " is quarantined: " + why).orElse(" has lost entries or was damaged");
         return new StatusNotice(
                 ErrorCode.REPLICA_QUARANTINED,
-                rebuild.map(step -> what + "; " + progress(step)).orElse(what),
+                what + "; " + rebuild.map(QuarantinedReplicas::progress).orElse(WITHOUT_MAJORITY),
                 (rebuild.isPresent() ? "no action is needed; see the progress: raftlog partition list" : hint())
                         + ". If a majority of its replicas is lost for good: raftlog cluster recover",
                 Severity.PROBLEM);
@@ -85,7 +88,8 @@ public final class QuarantinedReplicas {
     private static String progress(Reassignment rebuild) {
         return switch (rebuild.phase()) {
             case REMOVING ->
-                "it is being rebuilt: it is removed from its group as soon as the other replicas form a quorum";
+                "it is being rebuilt: it is removed from its group as soon as the other replicas form a quorum; "
+                        + WITHOUT_MAJORITY;
             case WIPING, QUEUED -> "it is being rebuilt: its data is deleted, and the copy is queued";
             case ADDING, REVERTING -> "it is being rebuilt: the partition's leader copies its data to it";
             case RECOVERING, RECREATING, SHRINKING -> throw new AssertionError(rebuild);

@@ -108,7 +108,7 @@ public final class LostMajorityCheck {
                 notice = Optional.of(new StatusNotice(
                         ErrorCode.MAJORITY_LOST,
                         "a majority is lost: of nodes " + voters + ", nodes " + gone
-                                + " run without their metadata, and waiting does not help",
+                                + " run without their metadata, and waiting does not help: see raftlog cluster recover",
                         "put their current data directories back, or continue with the best copies that are left:"
                                 + " raftlog cluster recover",
                         Severity.PROBLEM));
