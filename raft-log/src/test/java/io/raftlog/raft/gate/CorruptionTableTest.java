@@ -198,8 +198,9 @@ class CorruptionTableTest {
             partition.awaitMark();
             LonePartition.copy(live, files.directory());
         }
-        files.flip(files.records(), position);
-        byte[] damaged = Files.readAllBytes(files.records());
+        Path segment = files.records();
+        files.flip(segment, position);
+        byte[] damaged = Files.readAllBytes(segment);
 
         try (var partition = new LonePartition(files.directory())) {
             assertThat(partition.start(ReplicaHistory.UNKNOWN)).isEmpty();
@@ -207,7 +208,7 @@ class CorruptionTableTest {
             assertThat(partition.findsDamage()).isTrue();
         }
 
-        assertThat(Files.readAllBytes(files.records())).startsWith(damaged);
+        assertThat(Files.readAllBytes(segment)).startsWith(damaged);
     }
 
     @Test
