@@ -1,0 +1,76 @@
+package io.raftlog.broker.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.common.FileTree;
+import io.raftlog.tier.LongRunning;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import net.jqwik.api.Example;
+
+/** Runs generated histories on whole clusters. docs/how-to/testing.md has the system properties. */
+class ClusterSearchTest {
+    private static final Duration SERVICE_TIMEOUT = Duration.ofSeconds(Long.getLong("raftlog.search.timeout", 60));
+    private static final Path REPORTS = Path.of("target", "cluster-search");
+
+    @LongRunning("searches with random seeds")
+    @Example
+    void noHistoryBreaksALaw() throws Exception {
+        String seeds = System.getProperty("raftlog.search.histories", "");
+        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("raftlog.search.seconds", 600));
+        long first = Long.getLong("raftlog.seed", new Random().nextInt(1_000_000_000));
+
+        assertNoFinding(
+                seeds.isEmpty()
+                        ? LongStream.iterate(first, seed -> System.nanoTime() - end < 0, seed -> seed + 1)
+                                .mapToObj(Histories::of)
+                        : Stream.of(seeds.split(",", -1)).map(Long::valueOf).map(Histories::of),
+                Integer.getInteger(
+                        "raftlog.search.clusters", 2 * Runtime.getRuntime().availableProcessors()));
+    }
+
+    /** Runs several clusters at a time, because each mostly waits for its timers. */
+    static void assertNoFinding(Stream<History> histories, int clusters) throws Exception {
+        Path folder = Files.createTempDirectory("cluster-search");
+        Files.createDirectories(REPORTS);
+        var free = new Semaphore(clusters);
+        List<CompletableFuture<HistoryRun.Result>> runs = new ArrayList<>();
+        long start = System.nanoTime();
+        histories.forEachOrdered(history -> {
+            free.acquireUninterruptibly();
+            Path own = folder.resolve(String.valueOf(runs.size()));
+            runs.add(
+                    CompletableFuture.supplyAsync(() -> run(history, own), task -> DaemonThreads.start("history", task))
+                            .whenComplete((result, failure) -> free.release()));
+        });
+        free.acquire(clusters);
+        System.out.printf(
+                "%d histories in %d s%n", runs.size(), TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start));
+        FileTree.delete(folder);
+
+        assertThat(runs.stream().map(CompletableFuture::join))
+                .filteredOn(result -> !result.findings().isEmpty())
+                .isEmpty();
+    }
+
+    private static HistoryRun.Result run(History history, Path folder) {
+        try {
+            HistoryRun.Result result = HistoryRun.run(history, folder, SERVICE_TIMEOUT);
+            Files.writeString(REPORTS.resolve(history.seed() + ".txt"), result + "\n");
+            return result;
+        } catch (IOException | RuntimeException e) {
+            throw new AssertionError("cannot run " + history, e);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package io.raftlog.broker.search;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/** The intact copies of records on all volumes of a cluster at one moment. Immutable. */
+final class Copies {
+    /** @param durable whether it outlasts a power cut. Otherwise it is in dirty pages */
+    record Copy(int nodeId, Path file, boolean durable) {
+        @Override
+        public String toString() {
+            return "node " + nodeId + ": " + file;
+        }
+
+        boolean isInJournal() {
+            return Step.FileKind.JOURNAL.includes(file);
+        }
+
+        boolean isInReplica() {
+            return Step.FileKind.SEGMENT.includes(file);
+        }
+    }
+
+    private record Key(long offset, ByteBuffer value) {}
+
+    private final Map<Key, Set<Copy>> records = new HashMap<>();
+    private final Map<Long, Set<Integer>> markers = new HashMap<>();
+
+    Copies(Machines machines) throws IOException {
+        synchronized (machines.diskLock()) {
+            for (int nodeId : machines.ids()) {
+                for (Volume.View view : Volume.View.values()) {
+                    machines.volume(nodeId)
+                            .read(view)
+                            .forEach((file, content) ->
+                                    add(new Copy(nodeId, file, view == Volume.View.DURABLE), content));
+                }
+            }
+        }
+    }
+
+    private void add(Copy copy, byte[] content) {
+        for (BatchScanner.Batch batch : BatchScanner.scan(content)) {
+            if (batch.marker() && copy.isInReplica()) {
+                markers.computeIfAbsent(batch.producerId(), id -> new HashSet<>())
+                        .add(copy.nodeId());
+            }
+            batch.values()
+                    .forEach((offset, value) -> records.computeIfAbsent(new Key(offset, value), key -> new HashSet<>())
+                            .add(copy));
+        }
+    }
+
+    Set<Copy> of(long offset, ByteBuffer value) {
+        return records.getOrDefault(new Key(offset, value), Set.of());
+    }
+
+    /** The nodes whose replicas have a transaction marker of this producer. */
+    Set<Integer> markersOf(long producerId) {
+        return markers.getOrDefault(producerId, Set.of());
+    }
+}

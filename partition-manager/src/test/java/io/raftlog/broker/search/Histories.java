@@ -1,0 +1,135 @@
+package io.raftlog.broker.search;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Combinators;
+import net.jqwik.api.Tuple;
+
+/**
+ * Generates histories. Each has only a few kinds of faults, so that these repeat and interact ("Swarm Testing", ISSTA 2012).
+ */
+final class Histories {
+    private Histories() {}
+
+    /** Returns the same history for the same seed. Must be called on the thread of a jqwik test. */
+    static History of(long seed) {
+        // Consecutive seeds would begin with similar numbers.
+        var random = new Random(new SplittableRandom(seed).nextLong());
+        return setups().flatMap(setup -> steps(setup.nodes()).map(steps -> new History(seed, setup, steps)))
+                .generator(100)
+                .next(random)
+                .value();
+    }
+
+    private static Arbitrary<History.Setup> setups() {
+        return Combinators.combine(
+                        Arbitraries.frequency(Tuple.of(2, 1), Tuple.of(5, 3), Tuple.of(3, 4)),
+                        Arbitraries.of(0L, 1_000L, 86_400_000L),
+                        Arbitraries.of(300, 30_000))
+                .as(History.Setup::new);
+    }
+
+    private static Arbitrary<List<Step>> steps(int nodes) {
+        return Arbitraries.of(0, 1, History.COMPACTED).flatMap(focus -> {
+            // Most steps act on one partition, which has something to lose from the start.
+            Arbitrary<Integer> partitions = Arbitraries.of(focus, focus, focus, 0, 1, History.COMPACTED);
+            List<Step> first = List.of(
+                    new Step.Write(focus, 4, 3_000), new Step.Transact(focus, true), new Step.Transact(focus, false));
+            return Arbitraries.of(faults(nodes, partitions))
+                    .list()
+                    .ofMinSize(1)
+                    .ofMaxSize(3)
+                    .flatMap(kinds -> rounds(work(partitions), Arbitraries.oneOf(kinds)))
+                    .map(rounds -> concat(List.of(first, rounds)));
+        });
+    }
+
+    private static Arbitrary<List<Step>> rounds(Arbitrary<Step> work, Arbitrary<List<Step>> faults) {
+        return Combinators.combine(work.list().ofMaxSize(2), faults)
+                .as((first, then) -> concat(List.of(first, then)))
+                .list()
+                .ofMinSize(1)
+                .ofMaxSize(3)
+                .map(Histories::concat);
+    }
+
+    private static List<Step> concat(List<List<Step>> parts) {
+        return parts.stream().flatMap(List::stream).toList();
+    }
+
+    private static Arbitrary<Step> work(Arbitrary<Integer> partitions) {
+        return Arbitraries.frequencyOf(
+                Tuple.of(
+                        4,
+                        Combinators.combine(partitions, Arbitraries.of(1, 4, 10), Arbitraries.of(20, 3_000))
+                                .as(Step.Write::new)),
+                Tuple.of(
+                        3,
+                        Combinators.combine(partitions, Arbitraries.of(true, false))
+                                .as(Step.Transact::new)),
+                Tuple.of(
+                        4,
+                        Arbitraries.of(
+                                new Step.Compact(),
+                                new Step.Read(),
+                                new Step.Pause(700),
+                                new Step.Pause(2_500),
+                                new Step.StartAll(),
+                                new Step.DropCaches())));
+    }
+
+    private static List<Arbitrary<List<Step>>> faults(int count, Arbitrary<Integer> partitions) {
+        List<Integer> ids = IntStream.rangeClosed(1, count).boxed().toList();
+        Arbitrary<Set<Integer>> nodes = Combinators.combine(Arbitraries.shuffle(ids), Arbitraries.of(ids))
+                .as((order, size) -> new TreeSet<>(order.subList(0, size)));
+        Arbitrary<Boolean> coin = Arbitraries.of(true, false);
+        Arbitrary<Step.Moment> moments = Arbitraries.of(Step.Moment.class);
+        Arbitrary<Step.Ending> endings = Arbitraries.of(Step.Ending.class);
+        Arbitrary<Map<Integer, Integer>> records = Combinators.combine(
+                        nodes, Arbitraries.of(0, 1, 5).list().ofSize(count))
+                .as((damaged, picks) ->
+                        new TreeMap<>(damaged.stream().collect(Collectors.toMap(id -> id, id -> picks.get(id - 1)))));
+        Arbitrary<List<Step>> damagedFiles = single(Combinators.combine(
+                        nodes, Arbitraries.of(Step.FileKind.class), Arbitraries.of(Step.Harm.class), moments)
+                .as(Step.DamageFiles::new));
+        return List.of(
+                single(Combinators.combine(nodes, endings, coin).as(Step.Stop::new)),
+                single(Combinators.combine(nodes, Arbitraries.of(Volume.Fault.FAILING_WRITEBACK, Volume.Fault.FULL))
+                        .as(Step.FailDisks::new)),
+                single(Combinators.combine(coin, nodes).as(Step.SetNetwork::new)),
+                single(Combinators.combine(partitions, records, moments).as(Step.DamageRecords::new)),
+                // This kind has by far the most variants.
+                damagedFiles,
+                damagedFiles,
+                damagedFiles,
+                Combinators.combine(
+                                Arbitraries.of(0, 1_200),
+                                work(partitions).list().ofMaxSize(2),
+                                nodes)
+                        .as((gap, work, restored) -> concat(
+                                List.of(List.of(new Step.Snapshot(gap)), work, List.of(new Step.Restore(restored))))),
+                single(nodes.map(Step.Clone::new)),
+                single(nodes.map(Step.Wipe::new)),
+                single(Arbitraries.oneOf(
+                        Combinators.combine(partitions, Arbitraries.shuffle(ids), Arbitraries.of(1, 3, 3))
+                                .as((partition, order, size) ->
+                                        new Step.Move(partition, List.copyOf(order.subList(0, Math.min(size, count))))),
+                        Combinators.combine(partitions, Arbitraries.of(1, 3)).as(Step.SetReplicationFactor::new),
+                        Arbitraries.of(ids).map(Step.Drain::new))),
+                Combinators.combine(nodes, endings)
+                        .as((down, ending) -> List.of(new Step.Stop(down, ending, false), new Step.Recover())));
+    }
+
+    private static Arbitrary<List<Step>> single(Arbitrary<? extends Step> step) {
+        return step.map(List::of);
+    }
+}

@@ -1,0 +1,68 @@
+package io.raftlog.broker.search;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * What happens to a cluster. Immutable.
+ *
+ * @param seed decides what the steps leave open, such as the damaged bit
+ */
+record History(long seed, Setup setup, List<Step> steps) {
+    /** The partitions are numbered from 0, and each is a topic of its own. */
+    static final int PARTITIONS = 3;
+
+    static final int COMPACTED = 2;
+    static final String CLUSTER_ID = "search";
+
+    /**
+     * @param scrubMs the scrub's interval; 0 turns it off
+     * @param checkpointMs a short one also purges the Raft logs, so that a replica that lags needs a seed
+     */
+    record Setup(int nodes, long scrubMs, int checkpointMs) {
+        int founders() {
+            return Math.min(3, nodes);
+        }
+
+        Map<String, String> settings(int nodeId) {
+            Map<String, String> settings = new HashMap<>();
+            settings.put("cluster.id", CLUSTER_ID);
+            settings.put("node.id", String.valueOf(nodeId));
+            // A reader that names a rack is served by the follower in it.
+            settings.put("node.rack", rackOf(nodeId));
+            settings.put(
+                    "cluster.nodes",
+                    IntStream.rangeClosed(1, founders())
+                            .mapToObj(id -> id + "@" + Network.addressOf(id))
+                            .collect(Collectors.joining(",")));
+            settings.put("listen", "127.0.0.1:0");
+            settings.put("election.timeout.ms", "1000");
+            settings.put("peer.silence.ms", "2500");
+            settings.put("disk.ballast.bytes", "0");
+            settings.put("retention.check.interval.ms", "700");
+            settings.put("compaction.check.interval.ms", "1000");
+            settings.put("scrub.interval.ms", String.valueOf(scrubMs));
+            settings.put("checkpoint.interval.ms", String.valueOf(checkpointMs));
+            if (checkpointMs < 1_000) {
+                settings.put("checkpoint.interval.bytes", "4096");
+                settings.put("raft.log.lag.bytes", "0");
+            }
+            return settings;
+        }
+    }
+
+    History(long seed, Setup setup, Step... steps) {
+        this(seed, setup, List.of(steps));
+    }
+
+    static String rackOf(int nodeId) {
+        return "rack-" + nodeId;
+    }
+
+    static String topicOf(int partition) {
+        return "topic-" + partition;
+    }
+}

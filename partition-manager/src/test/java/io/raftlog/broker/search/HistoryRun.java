@@ -1,0 +1,519 @@
+package io.raftlog.broker.search;
+
+import io.raftlog.protocol.v1.RecoverResponse;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+
+/**
+ * Runs one history on a cluster of its own. Then it ends all faults, does what the cluster's hints say, and demands every record.
+ *
+ * <p>Confined to one thread.
+ */
+final class HistoryRun {
+    private static final Duration DISK_FAULT = Duration.ofSeconds(1);
+    private static final Duration DRILL = Duration.ofSeconds(4);
+    /** The time for a scrub to find damage, and to begin a repair. */
+    private static final Duration MIN_SETTLING = Duration.ofMillis(1_500);
+
+    private static final Duration MAX_SETTLING = Duration.ofSeconds(6);
+    private static final Duration HINT_INTERVAL = Duration.ofSeconds(3);
+    /** The operator gives a node an empty volume after this many failures, once the faults have ended. */
+    private static final int MAX_FAILURES = 4;
+
+    /** @param trace the steps with their times and outcomes, and the findings between them */
+    record Result(History history, Set<Finding> findings, List<String> trace) {
+        @Override
+        public String toString() {
+            return "history " + history.seed() + " " + findings + " " + history.setup() + "\n"
+                    + String.join("\n", trace);
+        }
+    }
+
+    private final History history;
+    private final Random random;
+    private final long startNanos;
+    private final Set<Finding> findings = EnumSet.noneOf(Finding.class);
+    private final List<String> trace = new ArrayList<>();
+    private final Ledger ledger = new Ledger(this::found);
+    private final Machines machines;
+    private final Clients clients;
+    private final Operator operator;
+    private final Map<Integer, Map<Path, byte[]>> snapshots = new HashMap<>();
+    /** The nodes whose files a step has damaged or replaced. */
+    private final Set<Integer> harmed = new HashSet<>();
+    /** The nodes whose snapshot of the metadata a step has damaged or wiped. */
+    private final Set<Integer> withoutMetadata = new HashSet<>();
+
+    private final Set<Integer> withDiskFaults = new HashSet<>();
+    private final Map<Integer, Integer> failures = new HashMap<>();
+    private long lastHintNanos;
+
+    private HistoryRun(History history, Path folder) throws IOException {
+        this.history = history;
+        this.random = new Random(history.seed());
+        NewCluster cluster = NewCluster.of(history.setup().nodes(), folder.resolve("new"));
+        this.startNanos = System.nanoTime();
+        this.machines = new Machines(folder, history.setup(), history.seed(), this::ended);
+        this.clients = new Clients(machines, cluster.partitions(), ledger, new Random(history.seed()), this::found);
+        this.operator = new Operator(machines, clients, cluster.partitions());
+        for (int nodeId : machines.ids()) {
+            machines.volume(nodeId)
+                    .write(Objects.requireNonNull(cluster.volumes().get(nodeId)));
+        }
+    }
+
+    /** @param timeout the time in which the cluster must serve all records, at the start and after the faults */
+    static Result run(History history, Path folder, Duration timeout) throws IOException {
+        var run = new HistoryRun(history, folder);
+        try (Machines machines = run.machines) {
+            run.start(machines.ids());
+            run.requireService(timeout);
+            for (Step step : history.steps()) {
+                run.note(step.toString());
+                run.perform(step);
+                run.check();
+            }
+            run.endFaults(timeout);
+        }
+        return new Result(history, run.findings, run.trace);
+    }
+
+    private void note(String text) {
+        trace.add(String.format(Locale.ROOT, "%5.1f s  %s", (System.nanoTime() - startNanos) / 1e9, text));
+    }
+
+    private void detail(String text) {
+        note("    " + text);
+    }
+
+    private void detailOnce(String text) {
+        detailUnless(trace.stream().anyMatch(line -> line.endsWith(text)), text);
+    }
+
+    private void found(Finding finding, String text) {
+        if (findings.add(finding)) {
+            note("!!! " + finding + ": " + text);
+        }
+    }
+
+    private void ended(int nodeId, String reason) {
+        String text = "node " + nodeId + " " + reason;
+        detailOnce(text);
+        // Each file reports its failed writeback once, so another restart helps.
+        if (!reason.contains(Volume.WRITEBACK_ERROR)) {
+            failures.merge(nodeId, 1, Integer::sum);
+        }
+        if (isIntact(nodeId) && !withDiskFaults.contains(nodeId)) {
+            found(Finding.INTACT_NODE_STOPPED, text);
+        }
+    }
+
+    private boolean isIntact(int nodeId) {
+        return !harmed.contains(nodeId) && !ledger.isForked();
+    }
+
+    private void perform(Step step) throws IOException {
+        if (step instanceof Step.Write write) {
+            int acknowledged = 0;
+            boolean led = clients.awaitLeader(write.partition());
+            while (led
+                    && acknowledged < write.batches()
+                    && clients.send(write.partition(), write.valueBytes()).getAsBoolean()) {
+                acknowledged++;
+            }
+            detailUnless(acknowledged == write.batches(), acknowledged + " acknowledged");
+        } else if (step instanceof Step.Transact transact) {
+            detailUnless(
+                    clients.awaitLeader(transact.partition())
+                            && clients.transact(transact.partition(), transact.commit()),
+                    "not ended");
+        } else if (step instanceof Step.Compact) {
+            detail(operator.compact());
+        } else if (step instanceof Step.Read) {
+            clients.readAll();
+        } else if (step instanceof Step.Pause pause) {
+            machines.pass(Duration.ofMillis(pause.millis()));
+        } else if (step instanceof Step.Stop stop) {
+            stop(stop);
+        } else if (step instanceof Step.StartAll) {
+            start(machines.ids());
+        } else if (step instanceof Step.FailDisks fail) {
+            failDisks(fail);
+        } else if (step instanceof Step.DropCaches) {
+            for (int nodeId : machines.ids()) {
+                machines.volume(nodeId).dropCache();
+            }
+        } else if (step instanceof Step.SetNetwork network) {
+            machines.network().set(network.flaky(), network.isolated());
+        } else if (step instanceof Step.DamageRecords damage) {
+            damage(damage.records().keySet(), damage.moment(), nodeId -> damageRecord(nodeId, damage));
+        } else if (step instanceof Step.DamageFiles damage) {
+            // A process cannot notice that it writes to a deleted file, and no cache hides a new length.
+            boolean resizes = damage.harm() == Step.Harm.DELETE || damage.harm() == Step.Harm.TRUNCATE;
+            Step.Moment moment =
+                    resizes && damage.moment() != Step.Moment.STOPPED ? Step.Moment.KILLED : damage.moment();
+            damage(damage.nodes(), moment, nodeId -> damageFile(nodeId, damage, moment));
+        } else if (step instanceof Step.Snapshot snapshot) {
+            for (int nodeId : machines.ids()) {
+                machines.pass(Duration.ofMillis(nodeId == 1 ? 0 : snapshot.gapMillis()));
+                snapshots.put(nodeId, machines.volume(nodeId).read(Volume.View.DURABLE));
+            }
+        } else if (step instanceof Step.Restore restore) {
+            restore(restore.nodes());
+        } else if (step instanceof Step.Clone clone) {
+            runClones(clone.nodes());
+        } else if (step instanceof Step.Wipe wipe) {
+            damage(wipe.nodes(), Step.Moment.KILLED, this::wipe);
+        } else if (step instanceof Step.Move move) {
+            detail(operator.move(move.partition(), move.nodes()));
+        } else if (step instanceof Step.SetReplicationFactor change) {
+            detail(operator.setReplicationFactor(change.partition(), change.factor()));
+        } else if (step instanceof Step.Drain drain) {
+            detail(operator.drain(drain.node()));
+        } else if (step instanceof Step.Recover) {
+            recover(true);
+        } else {
+            throw new AssertionError(step);
+        }
+    }
+
+    private void detailUnless(boolean expected, String text) {
+        if (!expected) {
+            detail(text);
+        }
+    }
+
+    private void start(Collection<Integer> nodes) throws IOException {
+        for (int nodeId : nodes) {
+            machines.start(nodeId);
+        }
+    }
+
+    private void stop(Step.Stop stop) throws IOException {
+        BooleanSupplier inFlight = clients.send(random.nextInt(History.PARTITIONS));
+        LockSupport.parkNanos(random.nextInt(3_000_000));
+        for (int nodeId : stop.nodes()) {
+            machines.stop(nodeId, stop.ending() == Step.Ending.CLEAN_STOP);
+            if (stop.ending() == Step.Ending.POWER_CUT) {
+                machines.volume(nodeId).cutPower(random);
+            }
+        }
+        if (stop.restart()) {
+            start(stop.nodes());
+        }
+        detailUnless(inFlight.getAsBoolean(), "the write in flight is not acknowledged");
+    }
+
+    private void failDisks(Step.FailDisks fail) throws IOException {
+        withDiskFaults.addAll(fail.nodes());
+        for (int nodeId : fail.nodes()) {
+            machines.volume(nodeId).set(fail.fault());
+        }
+        BooleanSupplier inFlight = clients.send(random.nextInt(History.PARTITIONS));
+        machines.pass(DISK_FAULT);
+        for (int nodeId : fail.nodes()) {
+            machines.volume(nodeId).set(Volume.Fault.NONE);
+        }
+        detailUnless(inFlight.getAsBoolean(), "the write in flight is not acknowledged");
+    }
+
+    private interface Fault {
+        void strike(int nodeId) throws IOException;
+    }
+
+    private void damage(Set<Integer> nodes, Step.Moment moment, Fault fault) throws IOException {
+        boolean stops = moment == Step.Moment.STOPPED || moment == Step.Moment.KILLED;
+        for (int nodeId : stops ? nodes : Set.<Integer>of()) {
+            machines.stop(nodeId, moment == Step.Moment.STOPPED);
+        }
+        destroy(nodes, fault);
+        if (stops) {
+            start(nodes);
+        }
+    }
+
+    /** Strikes the nodes while no disk changes, so that each lost copy is due either to the fault or to raftlog. */
+    private void destroy(Set<Integer> nodes, Fault fault) throws IOException {
+        harmed.addAll(nodes);
+        synchronized (machines.diskLock()) {
+            Copies before = checkCopies();
+            for (int nodeId : nodes) {
+                fault.strike(nodeId);
+            }
+            List<Ledger.Entry> destroyed = ledger.destroyed(before, new Copies(machines));
+            detailUnless(destroyed.isEmpty(), "destroys the last copy of " + abbreviate(destroyed));
+        }
+    }
+
+    private static String abbreviate(List<Ledger.Entry> entries) {
+        return entries.size() <= 6
+                ? entries.toString()
+                : entries.subList(0, 6) + " and " + (entries.size() - 6) + " more";
+    }
+
+    private void damageRecord(int nodeId, Step.DamageRecords damage) throws IOException {
+        String directory = "partitions/" + clients.directoryOf(damage.partition());
+        List<Map.Entry<Path, BatchScanner.Batch>> batches = new ArrayList<>();
+        machines.volume(nodeId).read(Volume.View.WRITTEN_BACK).forEach((file, content) -> {
+            if (file.startsWith(directory) && Step.FileKind.SEGMENT.includes(file)) {
+                BatchScanner.scan(content).forEach(batch -> batches.add(Map.entry(file, batch)));
+            }
+        });
+        if (!batches.isEmpty()) {
+            var picked = batches.get(Objects.requireNonNull(damage.records().get(nodeId)) % batches.size());
+            int at = random.nextInt(picked.getValue().bytes());
+            machines.volume(nodeId)
+                    .damage(
+                            picked.getKey(),
+                            damage.moment() == Step.Moment.BEHIND_CACHE,
+                            content -> flip(content, picked.getValue().position() + at));
+            detail("node " + nodeId + ": byte " + at + " of the batch that ends before offset "
+                    + picked.getValue().nextOffset());
+        }
+    }
+
+    private byte[] flip(byte[] content, int position) {
+        content[position] ^= (byte) (1 << random.nextInt(Byte.SIZE));
+        return content;
+    }
+
+    private void damageFile(int nodeId, Step.DamageFiles damage, Step.Moment moment) throws IOException {
+        Volume volume = machines.volume(nodeId);
+        NavigableMap<Path, byte[]> files = volume.read(Volume.View.WRITTEN_BACK);
+        files.entrySet()
+                .removeIf(file -> !damage.kind().includes(file.getKey())
+                        || (file.getValue().length == 0 && damage.harm() != Step.Harm.DELETE));
+        if (files.isEmpty()) {
+            return;
+        }
+        Path file = List.copyOf(files.keySet()).get(random.nextInt(files.size()));
+        int size = Objects.requireNonNull(files.get(file)).length;
+        int at = random.nextInt(Math.max(1, size));
+        detail("node " + nodeId + ": " + file + ", at byte " + at + " of " + size);
+        if (file.startsWith("metadata")) {
+            withoutMetadata.add(nodeId);
+        }
+        boolean cached = moment == Step.Moment.BEHIND_CACHE;
+        try {
+            switch (damage.harm()) {
+                case FLIP_BIT -> volume.damage(file, cached, content -> flip(content, at));
+                case ZERO_PAGE ->
+                    volume.damage(file, cached, content -> {
+                        int from = at - at % Volume.PAGE_BYTES;
+                        Arrays.fill(content, from, Math.min(size, from + Volume.PAGE_BYTES), (byte) 0);
+                        return content;
+                    });
+                case TRUNCATE -> volume.damage(file, false, content -> Arrays.copyOf(content, at));
+                case DELETE -> Files.delete(volume.root().resolve(file));
+            }
+        } catch (NoSuchFileException e) {
+            detail("the node has just removed that file");
+        }
+    }
+
+    private void wipe(int nodeId) throws IOException {
+        machines.replaceVolume(nodeId, Map.of());
+        withoutMetadata.add(nodeId);
+        clients.avoided().remove(nodeId);
+    }
+
+    private void restore(Set<Integer> nodes) throws IOException {
+        for (int nodeId : nodes) {
+            machines.stop(nodeId, false);
+        }
+        destroy(nodes, nodeId -> machines.replaceVolume(nodeId, Objects.requireNonNull(snapshots.get(nodeId))));
+        mayHaveForgotten();
+        start(nodes);
+    }
+
+    /** No node can tell that a copy is older by less than two seconds, so two such replicas may outvote a third. */
+    private void mayHaveForgotten() throws IOException {
+        ledger.mayForget(
+                new Copies(machines),
+                holders -> holders.size() > history.setup().founders() / 2);
+    }
+
+    private void runClones(Set<Integer> nodes) throws IOException {
+        if (!machines.running().keySet().containsAll(machines.ids())
+                || !machines.network().isSound()
+                || !machines.await(MAX_SETTLING, operator::isSettled)) {
+            detail("skipped: while the original is away, a clone is its legitimate successor");
+            return;
+        }
+        List<NodeProcess> clones = new ArrayList<>();
+        for (int nodeId : nodes) {
+            clones.add(machines.startClone(nodeId, machines.volume(nodeId).read(Volume.View.DURABLE)));
+        }
+        machines.pass(DRILL);
+        for (NodeProcess clone : clones) {
+            clone.failure().ifPresent(reason -> detail("a clone " + reason));
+            clone.kill();
+        }
+    }
+
+    /** @param byMistake whether the nodes that do not run will return */
+    private void recover(boolean byMistake) throws IOException {
+        Optional<RecoverResponse> response = operator.planRecovery();
+        if (response.isEmpty() || response.get().hasError()) {
+            detailOnce("cluster recover: "
+                    + response.map(refused -> refused.getError().getMessage()).orElse("no response"));
+            return;
+        }
+        RecoverResponse plan = response.get();
+        if (byMistake) {
+            ledger.mayForget(new Copies(machines), holders -> !Collections.disjoint(holders, plan.getSurvivorsList()));
+        } else if (machines.running().size() < machines.ids().size()) {
+            return;
+        } else {
+            ledger.mayAbortUnmarked(new Copies(machines));
+        }
+        harmed.addAll(plan.getLostNodesList());
+        if (byMistake) {
+            clients.avoided().addAll(plan.getLostNodesList());
+        }
+        detail("cluster recover: " + operator.recover(plan));
+    }
+
+    private void check() throws IOException {
+        machines.pass(Duration.ZERO);
+        checkCopies();
+        clients.statuses().forEach((nodeId, status) -> {
+            if (isIntact(nodeId) && status.getQuarantinedCount() > 0) {
+                found(
+                        Finding.INTACT_REPLICA_QUARANTINED,
+                        "node " + nodeId + ": " + status.getQuarantined(0).getReason());
+            }
+        });
+    }
+
+    private Copies checkCopies() throws IOException {
+        var copies = new Copies(machines);
+        if (!ledger.withoutCopy(copies).isEmpty()) {
+            // A directory that is moved without the Disk can escape one scan.
+            copies = new Copies(machines);
+            List<Ledger.Entry> lost = ledger.withoutCopy(copies);
+            if (!lost.isEmpty()) {
+                found(Finding.LAST_COPY_REMOVED, abbreviate(lost));
+                ledger.writeOff(lost);
+            }
+        }
+        return copies;
+    }
+
+    private void endFaults(Duration timeout) throws IOException {
+        note("the faults end");
+        machines.network().set(false, Set.of());
+        failures.clear();
+        start(machines.ids());
+        clients.readAll();
+        if (requireService(hasLostMetadata() ? MAX_SETTLING : timeout)) {
+            machines.pass(harmed.isEmpty() ? Duration.ZERO : MIN_SETTLING);
+            machines.await(MAX_SETTLING, () -> {
+                followHints();
+                return operator.isSettled();
+            });
+            clients.readAll();
+            requireService(timeout);
+        }
+        check();
+    }
+
+    /** Waits until each partition has accepted a batch, and its leader serves all records. Returns whether they do. */
+    private boolean requireService(Duration timeout) throws IOException {
+        lastHintNanos = System.nanoTime();
+        Map<Integer, List<Ledger.Entry>> unread = new TreeMap<>();
+        IntStream.range(0, History.PARTITIONS).forEach(partition -> unread.put(partition, List.of()));
+        boolean served = machines.await(timeout, () -> {
+            followHints();
+            for (int partition : List.copyOf(unread.keySet())) {
+                Optional<Integer> leader = clients.leader(partition);
+                unread.put(
+                        partition,
+                        ledger.missing(
+                                partition,
+                                leader.map(nodeId -> clients.read(nodeId, partition))
+                                        .orElse(Map.of())));
+                // A write comes last, because it may supersede the missing records.
+                if (leader.isPresent()
+                        && unread.get(partition).isEmpty()
+                        && clients.send(partition).getAsBoolean()) {
+                    unread.remove(partition);
+                }
+            }
+            return unread.isEmpty();
+        });
+        if (!served && hasLostMetadata()) {
+            note("known gap: all voters have lost their metadata, so only a backup helps");
+        } else if (!served) {
+            operator.problems().forEach(this::detail);
+            Copies copies = checkCopies();
+            unread.forEach((partition, missing) -> {
+                List<Ledger.Entry> owed = ledger.owed();
+                owed.retainAll(missing);
+                if (owed.isEmpty()) {
+                    found(Finding.UNWRITABLE, History.topicOf(partition));
+                } else {
+                    found(
+                            Finding.UNREADABLE,
+                            abbreviate(owed) + "; the first is in "
+                                    + copies.of(owed.get(0).offset, owed.get(0).value).stream()
+                                            .map(String::valueOf)
+                                            .distinct()
+                                            .sorted()
+                                            .toList());
+                }
+            });
+        }
+        return served;
+    }
+
+    private boolean hasLostMetadata() {
+        return IntStream.rangeClosed(1, history.setup().founders()).allMatch(withoutMetadata::contains);
+    }
+
+    private void followHints() throws IOException {
+        for (int nodeId : machines.ids()) {
+            if (failures.getOrDefault(nodeId, 0) >= MAX_FAILURES) {
+                note("the operator gives node " + nodeId + " an empty volume");
+                failures.remove(nodeId);
+                boolean lostBefore = hasLostMetadata();
+                List<Ledger.Entry> owed = ledger.owed();
+                damage(Set.of(nodeId), Step.Moment.KILLED, this::wipe);
+                owed.removeAll(ledger.owed());
+                if (!owed.isEmpty() && !lostBefore) {
+                    found(Finding.UNREADABLE, abbreviate(owed) + ", which only a node that cannot start had");
+                }
+            }
+        }
+        if (System.nanoTime() - lastHintNanos >= HINT_INTERVAL.toNanos()) {
+            check();
+            operator.skipLostRecords().forEach(this::detailOnce);
+            if (operator.problems().stream().anyMatch(problem -> problem.contains("raftlog cluster recover"))) {
+                recover(false);
+            }
+            lastHintNanos = System.nanoTime();
+        }
+    }
+}

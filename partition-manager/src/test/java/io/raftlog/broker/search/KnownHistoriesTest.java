@@ -1,0 +1,71 @@
+package io.raftlog.broker.search;
+
+import io.raftlog.tier.Slow;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import net.jqwik.api.Example;
+
+/** Histories that have lost records or shown wrong ones, and two that the search generates. */
+@Slow("runs clusters with faults")
+class KnownHistoriesTest {
+    private static final long DAILY = 86_400_000;
+    private static final Set<Integer> THREE = new TreeSet<>(Set.of(1, 2, 3));
+
+    private static final History FAILED_WRITEBACK_ON_ALL_NODES = new History(
+            -1,
+            new History.Setup(3, DAILY, 30_000),
+            new Step.Write(0, 10, 3_000),
+            new Step.FailDisks(THREE, Volume.Fault.FAILING_WRITEBACK),
+            new Step.Write(0, 4, 3_000));
+
+    private static final History OTHER_DAMAGE_ON_EACH_REPLICA = new History(
+            -2,
+            new History.Setup(3, DAILY, 300),
+            new Step.Write(0, 10, 3_000),
+            new Step.Pause(1_500),
+            new Step.DamageRecords(0, new TreeMap<>(Map.of(1, 5, 2, 2, 3, 5)), Step.Moment.STOPPED),
+            new Step.Read());
+
+    private static final History CLONED_MACHINES = new History(
+            -3,
+            new History.Setup(4, DAILY, 300),
+            new Step.Write(0, 4, 20),
+            new Step.Clone(new TreeSet<>(Set.of(2, 3))));
+
+    private static final History SNAPSHOTS_OF_ALL_VOLUMES = new History(
+            -4,
+            new History.Setup(4, DAILY, 300),
+            new Step.Write(0, 4, 20),
+            new Step.Write(1, 4, 20),
+            new Step.Snapshot(2_500),
+            new Step.Restore(new TreeSet<>(Set.of(1, 2, 3, 4))));
+
+    private static final History DAMAGED_TRANSACTION_INDEX = new History(
+            // This seed flips a bit of the producer id.
+            -13,
+            new History.Setup(1, 0, 300),
+            new Step.Transact(History.COMPACTED, true),
+            new Step.Transact(History.COMPACTED, false),
+            new Step.Pause(1_500),
+            new Step.DamageFiles(Set.of(1), Step.FileKind.TRANSACTION_INDEX, Step.Harm.FLIP_BIT, Step.Moment.STOPPED),
+            new Step.Pause(700),
+            new Step.Read(),
+            new Step.Compact());
+
+    @Example
+    void noneBreaksALaw() throws Exception {
+        ClusterSearchTest.assertNoFinding(
+                Stream.of(
+                        FAILED_WRITEBACK_ON_ALL_NODES,
+                        OTHER_DAMAGE_ON_EACH_REPLICA,
+                        CLONED_MACHINES,
+                        SNAPSHOTS_OF_ALL_VOLUMES,
+                        DAMAGED_TRANSACTION_INDEX,
+                        Histories.of(28),
+                        Histories.of(35)),
+                3);
+    }
+}

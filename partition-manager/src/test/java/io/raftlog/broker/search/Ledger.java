@@ -1,0 +1,204 @@
+package io.raftlog.broker.search;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The oracle: every record that a client has sent, and what the cluster owes for it. A committed record must be kept and served.
+ * Only compaction, {@link #destroyed} and {@link #mayForget} release the cluster from that.
+ *
+ * <p>Confined to one thread.
+ */
+final class Ledger {
+    static final int KEYS = 4;
+
+    enum State {
+        UNKNOWN,
+        /** Acknowledged, or seen by a reader. */
+        COMMITTED,
+        /** In a transaction whose commit was never requested. */
+        UNCOMMITTED
+    }
+
+    static final class Entry {
+        final int id;
+        final int partition;
+        final int key;
+        final ByteBuffer value;
+        State state = State.UNKNOWN;
+        long offset = -1;
+        /** The producer id of its transaction; -1 outside one. */
+        long transaction = -1;
+
+        private boolean mustKeep = true;
+        private boolean mustServe = true;
+
+        private Entry(int id, int partition, int key, int valueBytes) {
+            this.id = id;
+            this.partition = partition;
+            this.key = key;
+            byte[] bytes = new byte[valueBytes];
+            new Random(id).nextBytes(bytes);
+            this.value = ByteBuffer.wrap(bytes).putInt(0, id);
+        }
+
+        @Override
+        public String toString() {
+            return History.topicOf(partition) + "@" + offset;
+        }
+    }
+
+    private final List<Entry> entries = new ArrayList<>();
+    private final Map<String, Integer> leaders = new HashMap<>();
+    private final BiConsumer<Finding, String> findings;
+    private boolean forked;
+
+    Ledger(BiConsumer<Finding, String> findings) {
+        this.findings = findings;
+    }
+
+    /** Adds a record that is about to be sent. */
+    Entry add(int partition, int valueBytes) {
+        var entry = new Entry(entries.size(), partition, entries.size() % KEYS, valueBytes);
+        entries.add(entry);
+        return entry;
+    }
+
+    private Stream<Entry> committed() {
+        return entries.stream().filter(entry -> entry.state == State.COMMITTED && !mayBeCompacted(entry));
+    }
+
+    private boolean mayBeCompacted(Entry entry) {
+        return entry.partition == History.COMPACTED
+                && entries.stream()
+                        .filter(other -> other.partition == entry.partition && other.key == entry.key)
+                        .filter(other -> other.state != State.UNCOMMITTED)
+                        .anyMatch(other -> other.id > entry.id || other.offset < 0 || other.offset > entry.offset);
+    }
+
+    /** The records that must be kept, but have no durable copy. */
+    List<Entry> withoutCopy(Copies copies) {
+        return committed()
+                .filter(entry -> entry.mustKeep)
+                .filter(entry -> copies.of(entry.offset, entry.value).stream().noneMatch(Copies.Copy::durable))
+                .toList();
+    }
+
+    /** Releases the cluster from records that are reported as lost, so that they cause no further finding. */
+    void writeOff(List<Entry> lost) {
+        for (Entry entry : lost) {
+            entry.mustKeep = false;
+            entry.mustServe = false;
+        }
+    }
+
+    /**
+     * Releases the cluster from the records whose last copies a fault has destroyed, and returns them. What is left only in a
+     * journal does not count, because a journal is overwritten without being read.
+     */
+    List<Entry> destroyed(Copies before, Copies after) {
+        List<Entry> destroyed = entries.stream()
+                .filter(entry -> entry.mustKeep)
+                .filter(entry -> {
+                    Set<Copies.Copy> left = after.of(entry.offset, entry.value);
+                    // The copies of a record with an unknown offset are unknown too.
+                    return entry.offset < 0
+                            || (!left.containsAll(before.of(entry.offset, entry.value))
+                                    && left.stream().noneMatch(copy -> isUsable(copy, left)));
+                })
+                .toList();
+        writeOff(destroyed);
+        return destroyed.stream().filter(entry -> entry.offset >= 0).toList();
+    }
+
+    private static boolean isUsable(Copies.Copy copy, Set<Copies.Copy> all) {
+        return !copy.isInJournal()
+                && all.stream().anyMatch(other -> other.nodeId() == copy.nodeId() && other.durable());
+    }
+
+    /**
+     * Allows the cluster to continue without some records, which it must still keep. Offsets and terms may then be used again. A
+     * committed transaction may become an aborted one if its marker is forgotten.
+     *
+     * @param remembered whether a record or marker in the replicas of these nodes must still be served
+     */
+    void mayForget(Copies copies, Predicate<Set<Integer>> remembered) {
+        forked = true;
+        for (Entry entry : entries) {
+            entry.mustServe &= remembered.test(copies.of(entry.offset, entry.value).stream()
+                            .filter(Copies.Copy::isInReplica)
+                            .map(Copies.Copy::nodeId)
+                            .collect(Collectors.toSet()))
+                    && (entry.transaction < 0 || remembered.test(copies.markersOf(entry.transaction)));
+        }
+    }
+
+    /** Allows a recovery to abort the transactions whose markers no replica has. */
+    void mayAbortUnmarked(Copies copies) {
+        for (Entry entry : entries) {
+            entry.mustServe &= entry.transaction < 0
+                    || !copies.markersOf(entry.transaction).isEmpty();
+        }
+    }
+
+    /** Whether the nodes may have different histories, because of {@link #mayForget}. */
+    boolean isForked() {
+        return forked;
+    }
+
+    /** Checks what a node has served from the start of a partition, under {@code read_committed}. */
+    void read(int nodeId, int partition, Map<Long, ByteBuffer> values, long nextOffset) {
+        String source = "node " + nodeId + " has served " + History.topicOf(partition);
+        values.forEach((offset, value) -> {
+            int id = value.getInt(0);
+            Entry entry = id >= 0 && id < entries.size() ? entries.get(id) : null;
+            if (entry == null || entry.partition != partition || !entry.value.equals(value)) {
+                findings.accept(Finding.WRONG_BYTES, source + "@" + offset + ", which nobody has written");
+            } else if (entry.state == State.UNCOMMITTED) {
+                findings.accept(Finding.ABORTED_VALUE_READ, source + "@" + offset);
+            } else if (entry.offset >= 0 && entry.offset != offset) {
+                findings.accept(Finding.LOGS_DIFFER, source + "@" + offset + " with the value of " + entry);
+            } else {
+                entry.offset = offset;
+                entry.state = State.COMMITTED;
+            }
+        });
+        List<Entry> passed = missing(partition, values).stream()
+                .filter(entry -> entry.offset < nextOffset)
+                .toList();
+        if (!forked && !passed.isEmpty()) {
+            findings.accept(Finding.LOGS_DIFFER, source + " up to " + nextOffset + " without " + passed);
+        }
+    }
+
+    /** Returns a new list of the records that must be served. */
+    List<Entry> owed() {
+        return committed().filter(entry -> entry.mustServe).collect(Collectors.toCollection(ArrayList::new));
+    }
+
+    /** The records of a partition that must be served, and are not among these. */
+    List<Entry> missing(int partition, Map<Long, ByteBuffer> values) {
+        return owed().stream()
+                .filter(entry -> entry.partition == partition)
+                .filter(entry -> !entry.value.equals(values.get(entry.offset)))
+                .toList();
+    }
+
+    void elected(String group, long term, int nodeId) {
+        Integer other = leaders.putIfAbsent(group + " in term " + term, nodeId);
+        if (!forked && other != null && other != nodeId) {
+            findings.accept(
+                    Finding.TWO_LEADERS_IN_A_TERM,
+                    "nodes " + other + " and " + nodeId + " have led " + group + " in term " + term);
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package io.raftlog.broker.search;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.protocol.v1.ClusterGrpc;
+import io.raftlog.protocol.v1.CreateTopicRequest;
+import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GetNodeStatusRequest;
+import io.raftlog.protocol.v1.GetNodeStatusResponse;
+import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.protocol.v1.ReplicaStatus;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * The volumes of a stopped cluster with empty topics. All histories with this number of nodes begin with a copy of them.
+ *
+ * <p>Immutable.
+ */
+record NewCluster(List<PartitionId> partitions, Map<Integer, Map<Path, byte[]>> volumes) {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    /** In its first seconds, a replica that has lost its files looks new. */
+    private static final Duration AGE = Duration.ofSeconds(3);
+
+    private static final Map<Integer, NewCluster> BY_NODES = new HashMap<>();
+
+    static synchronized NewCluster of(int nodes, Path folder) throws IOException {
+        NewCluster cluster = BY_NODES.get(nodes);
+        if (cluster == null) {
+            cluster = create(new History.Setup(nodes, 0, 300), folder);
+            BY_NODES.put(nodes, cluster);
+        }
+        return cluster;
+    }
+
+    private static NewCluster create(History.Setup setup, Path folder) throws IOException {
+        Machines.Listener failing = (nodeId, reason) -> {
+            throw new AssertionError("node " + nodeId + " " + reason);
+        };
+        try (var machines = new Machines(folder, setup, 0, failing)) {
+            for (int nodeId : machines.ids()) {
+                machines.start(nodeId);
+            }
+            List<PartitionId> partitions = new ArrayList<>();
+            awaitReady(machines, 0);
+            for (int partition = 0; partition < History.PARTITIONS; partition++) {
+                partitions.add(createTopic(machines, partition, setup.founders()));
+            }
+            awaitReady(machines, History.PARTITIONS);
+            machines.pass(AGE);
+            Map<Integer, Map<Path, byte[]>> volumes = new HashMap<>();
+            for (int nodeId : machines.ids()) {
+                machines.stop(nodeId, true);
+                volumes.put(nodeId, machines.volume(nodeId).read(Volume.View.WRITTEN_BACK));
+            }
+            return new NewCluster(partitions, volumes);
+        }
+    }
+
+    private static void awaitReady(Machines machines, int leaders) throws IOException {
+        assertThat(machines.await(TIMEOUT, () -> {
+                    List<GetNodeStatusResponse> ready = machines.running().values().stream()
+                            .flatMap(node -> node
+                                    .call(
+                                            ClusterGrpc.getGetNodeStatusMethod(),
+                                            GetNodeStatusRequest.getDefaultInstance())
+                                    .stream())
+                            .filter(GetNodeStatusResponse::getReady)
+                            .toList();
+                    return ready.size() == machines.ids().size()
+                            && ready.stream()
+                                            .flatMap(status -> status.getReplicasList().stream())
+                                            .filter(ReplicaStatus::getWritable)
+                                            .count()
+                                    == leaders;
+                }))
+                .as("the new cluster is ready")
+                .isTrue();
+    }
+
+    private static PartitionId createTopic(Machines machines, int partition, int replicas) throws IOException {
+        String name = History.topicOf(partition);
+        var create = CreateTopicRequest.newBuilder()
+                .setName(name)
+                .setPartitions(1)
+                .setReplicationFactor(replicas)
+                .putConfigs("cleanup.policy", partition == History.COMPACTED ? "compact" : "delete")
+                // One partition keeps writing to its first segment.
+                .putConfigs("segment.ms", partition == 0 ? "3600000" : "500")
+                .build();
+        var describe = GetMetadataRequest.newBuilder().addTopics(name).build();
+        List<PartitionId> created = new ArrayList<>();
+        machines.await(TIMEOUT, () -> {
+            NodeProcess node = Objects.requireNonNull(machines.running().get(1));
+            node.call(ClusterGrpc.getCreateTopicMethod(), create);
+            node.call(ClusterGrpc.getGetMetadataMethod(), describe).stream()
+                    .flatMap(response -> response.getTopicsList().stream())
+                    .filter(topic -> !topic.hasError())
+                    .forEach(topic -> created.add(PartitionId.newBuilder()
+                            .setTopicId(topic.getTopicId())
+                            .build()));
+            return !created.isEmpty();
+        });
+        return created.get(0);
+    }
+}

@@ -1,0 +1,178 @@
+package io.raftlog.broker.search;
+
+import com.google.protobuf.TextFormat;
+import io.grpc.MethodDescriptor;
+import io.raftlog.protocol.v1.ChangeNodeRequest;
+import io.raftlog.protocol.v1.ChangeNodeResponse;
+import io.raftlog.protocol.v1.ClusterGrpc;
+import io.raftlog.protocol.v1.GetCompactionRequest;
+import io.raftlog.protocol.v1.GetCompactionResponse;
+import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GetNodeStatusResponse;
+import io.raftlog.protocol.v1.MoveReplicasRequest;
+import io.raftlog.protocol.v1.MoveReplicasResponse;
+import io.raftlog.protocol.v1.Notice;
+import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.protocol.v1.RecoverRequest;
+import io.raftlog.protocol.v1.RecoverResponse;
+import io.raftlog.protocol.v1.ReplicaCompaction;
+import io.raftlog.protocol.v1.ReplicaMove;
+import io.raftlog.protocol.v1.SkipLostRecordsRequest;
+import io.raftlog.protocol.v1.SkipLostRecordsResponse;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Runs the commands of an operator through the gRPC ports. Each returns the response as text.
+ *
+ * <p>Confined to one thread.
+ */
+final class Operator {
+    private static final Duration COMPACTION_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration READY_TIMEOUT = Duration.ofSeconds(4);
+    private static final Pattern SKIP =
+            Pattern.compile("partition skip topic-(\\d)/0 --offsets (\\d+)(?:-(\\d+))? --apply$");
+
+    private final Machines machines;
+    private final Clients clients;
+    private final List<PartitionId> partitions;
+
+    Operator(Machines machines, Clients clients, List<PartitionId> partitions) {
+        this.machines = machines;
+        this.clients = clients;
+        this.partitions = partitions;
+    }
+
+    String move(int partition, List<Integer> nodes) throws IOException {
+        return move(MoveReplicasRequest.newBuilder()
+                .addMoves(ReplicaMove.newBuilder()
+                        .setTopic(History.topicOf(partition))
+                        .addAllTo(nodes)));
+    }
+
+    String setReplicationFactor(int partition, int factor) throws IOException {
+        return move(MoveReplicasRequest.newBuilder()
+                .setTopic(History.topicOf(partition))
+                .setReplicationFactor(factor));
+    }
+
+    private String move(MoveReplicasRequest.Builder request) throws IOException {
+        return outcome(callReadyNode(ClusterGrpc.getMoveReplicasMethod(), request.build())
+                .map(MoveReplicasResponse::getError));
+    }
+
+    String drain(int nodeId) throws IOException {
+        var request = ChangeNodeRequest.newBuilder().setNodeId(nodeId).setChange(ChangeNodeRequest.Change.DRAIN);
+        return outcome(callReadyNode(ClusterGrpc.getChangeNodeMethod(), request.build())
+                .map(ChangeNodeResponse::getError));
+    }
+
+    private <Q, R> Optional<R> callReadyNode(MethodDescriptor<Q, R> method, Q request) throws IOException {
+        machines.await(READY_TIMEOUT, () -> readyNode().isPresent());
+        return readyNode().flatMap(node -> node.call(method, request));
+    }
+
+    private Optional<NodeProcess> readyNode() {
+        return clients.statuses().values().stream()
+                .filter(GetNodeStatusResponse::getReady)
+                .findFirst()
+                .map(status -> clients.nodes().get(status.getNodeId()));
+    }
+
+    private static String outcome(Optional<io.raftlog.protocol.v1.Error> error) {
+        return error.map(refusal -> refusal.getCode() == 0 ? "done" : refusal.getMessage())
+                .orElse("no response");
+    }
+
+    String compact() throws IOException {
+        var request = GetCompactionRequest.newBuilder()
+                .setTopicId(partitions.get(History.COMPACTED).getTopicId());
+        isCompacting(request.setWithoutDelay(true).build());
+        return machines.await(
+                        COMPACTION_TIMEOUT,
+                        () -> !isCompacting(request.setWithoutDelay(false).build()))
+                ? "done"
+                : "pending";
+    }
+
+    private boolean isCompacting(GetCompactionRequest request) {
+        List<GetCompactionResponse> responses = clients.nodes().values().stream()
+                .flatMap(node -> node.call(ClusterGrpc.getGetCompactionMethod(), request).stream())
+                .toList();
+        return responses.stream()
+                .flatMap(response -> response.getReplicasList().stream())
+                .anyMatch(ReplicaCompaction::getRequested);
+    }
+
+    /** Returns the plan of {@code cluster recover} from the first node that has one, or else the last refusal. */
+    Optional<RecoverResponse> planRecovery() {
+        Optional<RecoverResponse> response = Optional.empty();
+        for (NodeProcess node : clients.nodes().values()) {
+            response = node.call(ClusterGrpc.getRecoverMethod(), RecoverRequest.getDefaultInstance());
+            if (response.filter(plan -> !plan.hasError()).isPresent()) {
+                break;
+            }
+        }
+        return response;
+    }
+
+    String recover(RecoverResponse plan) {
+        var request = RecoverRequest.newBuilder().setPlanId(plan.getPlanId()).setApply(true);
+        return outcome(Optional.ofNullable(clients.nodes().get(plan.getSurvivors(0)))
+                        .flatMap(node -> node.call(ClusterGrpc.getRecoverMethod(), request.build()))
+                        .map(RecoverResponse::getError))
+                + ": " + TextFormat.printer().emittingSingleLine(true).printToString(plan);
+    }
+
+    /** Runs each {@code partition skip} that a node names, unless it needs {@code --force}. */
+    List<String> skipLostRecords() {
+        List<String> outcomes = new ArrayList<>();
+        clients.statuses().forEach((nodeId, status) -> {
+            for (Notice notice : status.getNoticesList()) {
+                Matcher hint = SKIP.matcher(notice.getHint());
+                if (hint.find()) {
+                    var request = SkipLostRecordsRequest.newBuilder()
+                            .setPartition(partitions.get(Integer.parseInt(hint.group(1))))
+                            .setFromOffset(Long.parseLong(hint.group(2)))
+                            .setToOffset(Long.parseLong(Objects.requireNonNullElse(hint.group(3), hint.group(2))) + 1)
+                            .build();
+                    outcomes.add(hint.group() + " on node " + nodeId + ": "
+                            + outcome(Optional.ofNullable(clients.nodes().get(nodeId))
+                                    .flatMap(node -> node.call(ClusterGrpc.getSkipLostRecordsMethod(), request))
+                                    .map(SkipLostRecordsResponse::getError)));
+                }
+            }
+        });
+        return outcomes;
+    }
+
+    /** The problems that {@code cluster health} would print, with their hints. */
+    List<String> problems() {
+        return clients.statuses().values().stream()
+                .flatMap(status -> status.getNoticesList().stream()
+                        .filter(notice -> !notice.getOver() && !notice.getWarning())
+                        .map(notice ->
+                                "node " + status.getNodeId() + ": " + notice.getMessage() + "; " + notice.getHint()))
+                .toList();
+    }
+
+    /** Whether all nodes are ready, and no replica is moved or repaired. */
+    boolean isSettled() {
+        Collection<GetNodeStatusResponse> statuses = clients.statuses().values();
+        return statuses.size() == machines.ids().size()
+                && statuses.stream().allMatch(GetNodeStatusResponse::getReady)
+                && problems().isEmpty()
+                && readyNode()
+                        .flatMap(node ->
+                                node.call(ClusterGrpc.getGetMetadataMethod(), GetMetadataRequest.getDefaultInstance()))
+                        .filter(metadata -> metadata.getMovesCount() == 0)
+                        .isPresent();
+    }
+}

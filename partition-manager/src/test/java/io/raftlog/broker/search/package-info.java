@@ -1,0 +1,12 @@
+/**
+ * Searches for histories in which a cluster of real nodes loses, hides or falsifies an acknowledged record.
+ *
+ * <pre>
+ * Histories ─► History ─► HistoryRun ─► Clients, Operator ─► Machines: nodes, their Volumes, the Network
+ *                             └─► Ledger ◄─ what clients saw, and what BatchScanner finds on the volumes
+ * </pre>
+ */
+@NullMarked
+package io.raftlog.broker.search;
+
+import org.jspecify.annotations.NullMarked;
