@@ -37,7 +37,7 @@ class ClusterSearchTest {
                                 .mapToObj(Histories::of)
                         : Stream.of(seeds.split(",", -1)).map(Long::valueOf).map(Histories::of),
                 Integer.getInteger(
-                        "raftlog.search.clusters", 2 * Runtime.getRuntime().availableProcessors()));
+                        "raftlog.search.clusters", 3 * Runtime.getRuntime().availableProcessors()));
     }
 
     /** Runs several clusters at a time, because each mostly waits for its timers. */

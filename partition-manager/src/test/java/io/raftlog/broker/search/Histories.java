@@ -24,10 +24,18 @@ final class Histories {
     static History of(long seed) {
         // Consecutive seeds would begin with similar numbers.
         var random = new Random(new SplittableRandom(seed).nextLong());
-        return setups().flatMap(setup -> steps(setup.nodes()).map(steps -> new History(seed, setup, steps)))
+        History history = setups().flatMap(setup -> steps(setup.nodes()).map(steps -> new History(seed, setup, steps)))
                 .generator(100)
                 .next(random)
                 .value();
+        return random.nextBoolean() ? history : withFinalPowerCut(history);
+    }
+
+    /** Most files are read only at a start, and from the device only after a power cut. */
+    private static History withFinalPowerCut(History history) {
+        Set<Integer> all = new TreeSet<>(IntStream.rangeClosed(1, history.setup().nodes()).boxed().toList());
+        Step cut = new Step.Stop(all, Step.Ending.POWER_CUT, true);
+        return new History(history.seed(), history.setup(), concat(List.of(history.steps(), List.of(cut))));
     }
 
     private static Arbitrary<History.Setup> setups() {

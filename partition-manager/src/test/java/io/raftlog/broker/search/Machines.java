@@ -23,6 +23,9 @@ import java.util.stream.IntStream;
  */
 final class Machines implements Closeable {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+    /** A poll counts for at most this time, so that a starved JVM does not look like a cluster that is stuck. */
+    private static final Duration MAX_POLL_TIME = Duration.ofSeconds(2);
+
     private static final Duration RESTART_DELAY = Duration.ofMillis(500);
 
     /** Learns of nodes that have halted or were refused. */
@@ -137,13 +140,17 @@ final class Machines implements Closeable {
 
     /** Supervises the nodes until the condition holds or the time is over. Returns whether it holds. */
     boolean await(Duration timeout, Condition condition) throws IOException {
-        long deadline = System.nanoTime() + timeout.toNanos();
+        long leftNanos = timeout.toNanos();
+        long lastNanos = System.nanoTime();
         while (true) {
             supervise();
             if (condition.holds()) {
                 return true;
             }
-            if (System.nanoTime() - deadline >= 0) {
+            long now = System.nanoTime();
+            leftNanos -= Math.min(now - lastNanos, MAX_POLL_TIME.toNanos());
+            lastNanos = now;
+            if (leftNanos <= 0) {
                 return false;
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
