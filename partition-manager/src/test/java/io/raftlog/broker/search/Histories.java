@@ -33,7 +33,8 @@ final class Histories {
 
     /** Most files are read only at a start, and from the device only after a power cut. */
     private static History withFinalPowerCut(History history) {
-        Set<Integer> all = new TreeSet<>(IntStream.rangeClosed(1, history.setup().nodes()).boxed().toList());
+        Set<Integer> all = new TreeSet<>(
+                IntStream.rangeClosed(1, history.setup().nodes()).boxed().toList());
         Step cut = new Step.Stop(all, Step.Ending.POWER_CUT, true);
         return new History(history.seed(), history.setup(), concat(List.of(history.steps(), List.of(cut))));
     }
