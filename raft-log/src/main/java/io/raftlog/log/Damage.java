@@ -1,6 +1,7 @@
 package io.raftlog.log;
 
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.record.RecordBatch;
 import io.raftlog.record.TransactionMarker;
 import java.nio.file.Path;
 
@@ -28,10 +29,17 @@ record Damage(int position, int endPosition, long baseOffset, long nextOffset, b
         return baseOffset <= offset && offset < nextOffset;
     }
 
+    /** The same bytes, after the offsets from {@code offset} on were truncated. */
+    Damage upTo(long offset) {
+        return offset >= nextOffset ? this : new Damage(position, endPosition, baseOffset, offset, false, reason);
+    }
+
     /** Whether one of the damaged batches may be a transaction marker. */
     boolean mayHideMarker() {
         return nextOffset > baseOffset
                 && (!singleBatch
+                        // See SegmentRepair, which puts a damaged empty batch in place of missing ones.
+                        || sizeBytes() == RecordBatch.HEADER_BYTES
                         || (nextOffset == baseOffset + 1
                                 && sizeBytes() >= MARKER_BYTES
                                 && sizeBytes() <= MAX_MARKER_BYTES));

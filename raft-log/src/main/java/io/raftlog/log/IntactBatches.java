@@ -100,25 +100,23 @@ public record IntactBatches(ByteBuffer batches, long firstDirtyOffset, long remo
         ByteBuffer read(Disk disk, long fromOffset, long toOffset) throws IOException {
             try (DiskFile file = disk.open(path)) {
                 var end = new Boundary((int) Math.min(Integer.MAX_VALUE, file.size()), SegmentScan.UNKNOWN_END);
-                Boundary start = indexed(disk, file, end.position(), fromOffset).orElse(new Boundary(0, baseOffset()));
-                return collect(new SegmentScan(file, path, start, end, SegmentScan.ANY_EPOCH), fromOffset, toOffset);
+                OffsetIndex index = OffsetIndex.readHint(disk, files).orElseGet(() -> new OffsetIndex(baseOffset()));
+                Boundary start =
+                        indexed(index, file, end.position(), fromOffset).orElse(new Boundary(0, baseOffset()));
+                var scan = new SegmentScan(file, path, start, end, SegmentScan.ANY_EPOCH).confirmedBy(index::contains);
+                return collect(scan, fromOffset, toOffset);
             }
         }
 
         /** The start of a batch at or before an offset according to the offset index, if the batch confirms it. */
-        private Optional<Boundary> indexed(Disk disk, DiskFile file, int size, long offset) {
-            try (DiskFile indexFile = disk.open(files.offsetIndex())) {
-                ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(size, indexFile.size()));
-                indexFile.read(bytes, 0);
-                OffsetIndex index = OffsetIndex.parse(baseOffset(), bytes.flip(), size)
-                        .orElseThrow(() -> new CorruptLogException(files.offsetIndex(), 0, "is malformed"));
-                int position = index.floorPosition(offset);
-                var cursor = new BatchCursor(file, path, position, size, RecordBatch.HEADER_BYTES);
-                if (position == 0 || !cursor.next() || !index.contains(cursor.nextOffset() - 1, position)) {
-                    return Optional.empty();
-                }
-                return Optional.of(new Boundary(position, cursor.header().baseOffset()));
-            } catch (IOException onlyAHint) {
+        private Optional<Boundary> indexed(OffsetIndex index, DiskFile file, int size, long offset) throws IOException {
+            int position = Math.min(size, index.floorPosition(offset));
+            var cursor = new BatchCursor(file, path, position, size, RecordBatch.HEADER_BYTES);
+            try {
+                return position > 0 && cursor.next() && index.contains(cursor.nextOffset() - 1, position)
+                        ? Optional.of(new Boundary(position, cursor.header().baseOffset()))
+                        : Optional.empty();
+            } catch (CorruptLogException eitherIsDamaged) {
                 return Optional.empty();
             }
         }

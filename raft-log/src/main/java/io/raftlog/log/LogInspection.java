@@ -92,6 +92,12 @@ public final class LogInspection {
         return offsets;
     }
 
+    /** Whether a damaged batch may be an abort marker that the transaction index lacks. */
+    public boolean mayLackAborts() {
+        return damagedSegments().stream()
+                .anyMatch(segment -> segment.condition().undecidedFrom() != SegmentCondition.DECIDED);
+    }
+
     /** Describes the first known damage, with its file and position. */
     public Optional<String> firstProblem() {
         return damagedSegments().stream().findFirst().flatMap(Segment::problem).map(Throwable::getMessage);

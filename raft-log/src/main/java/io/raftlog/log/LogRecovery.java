@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * index entry are checked. These batches must end at the next segment's base offset. Only the last segment may have a
  * torn tail. Its batches are checked against their CRC, unless they are known to be durable.
  *
- * <p>Damaged or missing batches below the checkpoint are committed, and other replicas have them. They are recorded as {@link Damage},
+ * <p>Damaged or missing batches in a sealed segment or below the checkpoint are no torn write. They are recorded as {@link Damage},
  * and the log opens. No byte of a log file is removed.
  *
  * <p>Confined to one thread.
@@ -251,7 +251,7 @@ final class LogRecovery {
         }
         for (Damage damage : rebuild.damage()) {
             // Index entries store offsets relative to the base offset in 32 bits.
-            if (damage.nextOffset() > durableBelow || damage.nextOffset() - files.baseOffset() > Integer.MAX_VALUE) {
+            if (damage.nextOffset() - files.baseOffset() > Integer.MAX_VALUE) {
                 throw damage.toException(files.log());
             }
         }
@@ -264,8 +264,10 @@ final class LogRecovery {
         return segment;
     }
 
-    private static SegmentScan scan(CachedFile file, SegmentFiles files, Boundary end) {
-        return new SegmentScan(file, files.log(), new Boundary(0, files.baseOffset()), end, SegmentScan.ANY_EPOCH);
+    private SegmentScan scan(CachedFile file, SegmentFiles files, Boundary end) {
+        OffsetIndex index = OffsetIndex.readHint(disk, files).orElseGet(() -> new OffsetIndex(files.baseOffset()));
+        return new SegmentScan(file, files.log(), new Boundary(0, files.baseOffset()), end, SegmentScan.ANY_EPOCH)
+                .confirmedBy(index::contains);
     }
 
     /** If batches are damaged, the index files are better than rebuilt indexes, because they still describe these batches. */
@@ -286,8 +288,8 @@ final class LogRecovery {
         Segment last;
         try {
             int size = sizeOf(file, files.log());
-            last = durablePrefix(file, files, size, names);
             endOffset = Math.max(durableBelow, files.baseOffset());
+            last = durablePrefix(file, files, size, names);
             writeAgain(file, last.sizeBytes(), size);
             last = withTail(last, size);
             add(last);
@@ -367,8 +369,13 @@ final class LogRecovery {
                 rebuild.add(scan);
             }
         }
-        requireDurable(files, scan.reached());
         int bytes = scan.reached().position();
+        if (scan.damage() != null && scan.reached().offset() > durableBelow) {
+            // The checkpoint's offset lies inside the damage, so the prefix ends after that.
+            endOffset = scan.reached().offset();
+            return segmentOf(files, file, bytes, rebuild, Optional.empty());
+        }
+        requireDurable(files, scan.reached());
         Optional<SegmentIndexes> kept = rebuild.damage().isEmpty() ? Optional.empty() : load(files, size, names);
         if (kept.isPresent()) {
             int intactFrom = rebuild.damage().get(rebuild.damage().size() - 1).endPosition();

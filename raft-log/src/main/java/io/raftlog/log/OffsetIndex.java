@@ -1,5 +1,8 @@
 package io.raftlog.log;
 
+import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.DiskFile;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
@@ -13,6 +16,9 @@ import java.util.Optional;
  */
 final class OffsetIndex {
     private static final int ENTRY_BYTES = 8;
+
+    /** The index of the largest segment, with an entry for each 4 KiB. */
+    private static final int MAX_HINT_BYTES = 4 << 20;
 
     private final long baseOffset;
 
@@ -48,6 +54,17 @@ final class OffsetIndex {
             position = table[i + 1];
         }
         return Optional.of(new OffsetIndex(baseOffset, table));
+    }
+
+    /** Reads a segment's index file as a hint, whatever the size of its log file. Empty if that fails. */
+    static Optional<OffsetIndex> readHint(Disk disk, SegmentFiles files) {
+        try (DiskFile file = disk.open(files.offsetIndex())) {
+            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(MAX_HINT_BYTES, file.size()));
+            file.read(bytes, 0);
+            return parse(files.baseOffset(), bytes.flip(), Integer.MAX_VALUE);
+        } catch (IOException onlyAHint) {
+            return Optional.empty();
+        }
     }
 
     void add(long lastOffset, int position) {

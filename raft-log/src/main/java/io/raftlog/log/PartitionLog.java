@@ -2,6 +2,7 @@ package io.raftlog.log;
 
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
+import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.LocalDisk;
 import java.io.Closeable;
 import java.io.IOException;
@@ -62,6 +63,13 @@ public final class PartitionLog implements Closeable {
      */
     public static PartitionLog open(Path directory, LogSettings settings, Disk disk) throws IOException {
         PartitionLog log = open(directory, settings, disk, CheckpointedExtent.NONE);
+        Optional<CorruptLogException> problem = log.view.segments().stream()
+                .flatMap(segment -> segment.problem().stream())
+                .findFirst();
+        if (problem.isPresent()) {
+            log.close();
+            throw problem.get();
+        }
         log.cutTornTail();
         return log;
     }
@@ -71,7 +79,7 @@ public final class PartitionLog implements Closeable {
      * checkpoint. Damage among them does not prevent the opening; see {@link #inspection}. A torn tail stays in the file until
      * {@link #cutTornTail}, an append or a roll, because only the Raft log can tell whether it has committed batches.
      *
-     * @throws CorruptLogException if no segment is left, or a sealed one is damaged after the checkpoint
+     * @throws CorruptLogException if no segment is left, or the segments contradict the checkpoint
      */
     public static PartitionLog open(Path directory, LogSettings settings, Disk disk, CheckpointedExtent known)
             throws IOException {
@@ -210,6 +218,36 @@ public final class PartitionLog implements Closeable {
     }
 
     /**
+     * Makes the batches from an offset on a part of the torn tail, so that they can be {@linkplain #restore restored} again. No byte is
+     * removed. Called by the writer.
+     *
+     * @return false, without a change, unless the offset is the end offset or that of an intact batch in the active segment
+     */
+    public boolean rewindTo(long offset) throws IOException {
+        LogView before = view;
+        Segment active = before.active();
+        if (offset >= before.endOffset()
+                || offset < active.baseOffset()
+                || active.damageAround(offset).isPresent()) {
+            return offset == before.endOffset();
+        }
+        int position = active.boundary(offset, before.activeBytes());
+        if (position < 0) {
+            return false;
+        }
+        access.write(() -> access.force(() -> {
+            publish(current -> current.truncated(active, position, offset));
+            deleteIndexes(active.files());
+            // A crash must not pair the old indexes with restored batches.
+            disk.syncDirectory(directory);
+            active.forgetFrom(position, offset);
+            tornBytes += before.activeBytes() - position;
+            durableEndOffset = Math.min(durableEndOffset, offset);
+        }));
+        return true;
+    }
+
+    /**
      * Like {@link #append}, but overwrites only the start of the torn tail, and keeps the rest.
      *
      * @param damage why the bytes are not the batches that the spans describe; empty if they are
@@ -234,6 +272,28 @@ public final class PartitionLog implements Closeable {
                             spans.size() == 1,
                             reason)));
         });
+    }
+
+    /** Durably copies what is left of the torn tail to a file in the log's directory, and returns that. Called by the writer. */
+    public Optional<Path> keepTornTail() throws IOException {
+        if (tornBytes == 0) {
+            return Optional.empty();
+        }
+        Path kept = directory.resolve(view.endOffset() + ".cut");
+        disk.delete(kept);
+        try (DiskFile file = disk.create(kept)) {
+            var source = new SalvagingReader(view.active().file());
+            ByteBuffer window = ByteBuffer.allocate(BatchCursor.SCAN_WINDOW_BYTES);
+            for (long at = 0; at < tornBytes; at += window.capacity()) {
+                source.read(
+                        window.clear().limit((int) Math.min(window.capacity(), tornBytes - at)),
+                        view.activeBytes() + at);
+                file.write(List.of(window.flip()), at);
+            }
+            file.force();
+        }
+        disk.syncDirectory(directory);
+        return Optional.of(kept);
     }
 
     /** Durably removes what is left of the torn tail. Called by the writer. */
@@ -356,7 +416,8 @@ public final class PartitionLog implements Closeable {
         }
         int kept = current.indexOf(offset);
         Segment last = current.segments().get(kept);
-        int position = last.boundary(offset, current.limitOf(last));
+        Optional<Damage> around = last.damageAround(offset);
+        int position = around.isPresent() ? around.get().endPosition() : last.boundary(offset, current.limitOf(last));
         if (position < 0) {
             throw new IllegalArgumentException(
                     "cannot truncate to offset " + offset + ", it lies inside a batch of " + last.path());
@@ -372,6 +433,10 @@ public final class PartitionLog implements Closeable {
             last.truncateTo(position, offset);
             tornBytes = 0;
             durableEndOffset = offset;
+            if (around.isPresent()) {
+                // Only a successor can tell where a segment ends whose last batches are damaged.
+                rollActive();
+            }
         }));
     }
 

@@ -8,6 +8,7 @@ import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongToIntFunction;
 
@@ -56,7 +57,7 @@ final class RepairSources {
      */
     RepairSources(PartitionLog log, List<BatchSource> sources, Damage damage, boolean acceptsIncompatible)
             throws IOException {
-        this.sources = sources;
+        this.sources = new ArrayList<>(sources);
         this.damage = damage;
         this.epochAt = log.inspection()::epochAt;
         this.acceptsIncompatible = acceptsIncompatible;
@@ -74,6 +75,10 @@ final class RepairSources {
                     if (offset == before) {
                         take(copy, sink);
                     }
+                }
+                if (offset > before) {
+                    // A source that lacks a large range would search all of it again for each request.
+                    sources.add(0, sources.remove(i));
                 }
             }
             if (offset == before) {

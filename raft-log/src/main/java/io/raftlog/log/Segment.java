@@ -5,6 +5,7 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.FileCache;
 import io.raftlog.log.disk.FileCache.CachedFile;
+import io.raftlog.log.disk.ReadableFile;
 import io.raftlog.record.BatchHeader;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongToIntFunction;
 
 /**
  * One log file with its indexes.
@@ -71,6 +73,11 @@ public final class Segment {
 
     void setCondition(SegmentCondition found) {
         condition = found;
+    }
+
+    /** Scans a part of the segment's file, which {@code source} reads. */
+    SegmentScan scan(ReadableFile source, Boundary start, Boundary end, LongToIntFunction epochAt) {
+        return new SegmentScan(source, path(), start, end, epochAt).confirmedBy(indexes::contains);
     }
 
     /** The first thing that is known to be wrong. */
@@ -166,8 +173,14 @@ public final class Segment {
         file.pin();
         file.truncate(position);
         file.force();
+        forgetFrom(position, offset);
+    }
+
+    /** Like {@link #truncateTo}, but leaves the bytes in the file. */
+    void forgetFrom(int position, long offset) throws IOException {
         condition = condition.withDamage(condition.damage().stream()
-                .filter(damage -> damage.nextOffset() <= offset)
+                .filter(damage -> damage.baseOffset() < offset)
+                .map(damage -> damage.upTo(offset))
                 .toList());
         int intactFrom = condition.lastBefore(offset).map(Damage::endPosition).orElse(0);
         indexes.truncateTo(position, offset, transactionFile(), from -> cursor(Math.max(from, intactFrom), position));
@@ -196,6 +209,11 @@ public final class Segment {
 
     private TransactionIndex.Source transactionFile() {
         return new TransactionIndex.Source(files.transactionIndex(), file::openSibling);
+    }
+
+    /** The damage that has this offset, but does not begin with it. Nobody knows where the offset's batch begins then. */
+    Optional<Damage> damageAround(long offset) {
+        return condition.firstFrom(offset).filter(damage -> damage.baseOffset() < offset);
     }
 
     /**

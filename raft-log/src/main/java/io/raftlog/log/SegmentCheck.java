@@ -64,7 +64,7 @@ final class SegmentCheck {
     }
 
     private Optional<SegmentCondition> run(ReadableFile file, long stopOffset, IoThrottle throttle) throws IOException {
-        var scan = new SegmentScan(file, segment.path(), new Boundary(0, segment.baseOffset()), end, epochAt);
+        var scan = segment.scan(file, new Boundary(0, segment.baseOffset()), end, epochAt);
         try (TransactionIndex.Cursor indexed = openIndex()) {
             advance(indexed);
             // Garbage after a sealed segment's last batch has no offsets.

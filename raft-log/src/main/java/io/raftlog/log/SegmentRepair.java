@@ -18,8 +18,9 @@ import java.util.List;
  * One attempt to replace the damaged batches of a segment by intact ones from other copies, as in "Protocol-Aware Recovery for
  * Consensus-Based Storage" (Alagappan et al., FAST 2018).
  *
- * <p>Damage is replaced only once a replacement for all of it is known to exist. If that has the same size, it is written in place.
- * Otherwise the segment is rewritten and swapped, as by compaction. That also gives it new sectors and new indexes.
+ * <p>Damage is replaced only once its replacement is known to exist. If that is complete and has the same size, it is written in place.
+ * Otherwise the segment is rewritten and swapped, as by compaction. That also gives it new sectors and new indexes. Batches that stay
+ * missing get a placeholder then: an empty batch with a wrong CRC, which every reader and every version takes for damage.
  *
  * <p>Confined to one thread. The log must not be compacted meanwhile.
  */
@@ -86,14 +87,18 @@ public final class SegmentRepair {
         boolean needsRewrite = condition.damage().isEmpty();
         boolean written = false;
         for (Damage damage : condition.damage()) {
-            long bytes = damage.nextOffset() <= request.committedEnd() ? replacementBytes(damage) : -1;
-            if (bytes == damage.sizeBytes()
+            if (damage.nextOffset() > request.committedEnd()) {
+                continue;
+            }
+            Replacement found = findReplacement(damage);
+            if (found.complete()
+                    && found.bytes() == damage.sizeBytes()
                     && !condition.unreadable()
                     && condition.indexProblem().isEmpty()) {
                 writeInPlace(damage);
                 written = true;
             } else {
-                needsRewrite |= bytes >= 0;
+                needsRewrite |= isWorthWriting(found);
             }
         }
         if (written) {
@@ -105,16 +110,24 @@ public final class SegmentRepair {
         }
     }
 
-    /** The size of the batches that replace a damage; -1 if some are missing. */
-    private long replacementBytes(Damage damage) throws IOException {
+    /** @param bytes the size of the batches that the sources have for a damage */
+    private record Replacement(long bytes, boolean complete) {}
+
+    /** A sector that cannot be read may have the missing batches, and a later read may succeed. */
+    private boolean isWorthWriting(Replacement found) {
+        return found.complete() || (found.bytes() > 0 && !segment.condition().unreadable());
+    }
+
+    private Replacement findReplacement(Damage damage) throws IOException {
         RangeSet<Long> missing = TreeRangeSet.create();
         long[] bytes = new long[1];
         RepairSources sources = fill(damage, batch -> bytes[0] += batch.sizeInBytes(), missing::add);
+        missing.remove(Range.lessThan(request.logStartOffset()));
         result.missing().addAll(missing);
         missing.asRanges()
                 .forEach(range ->
                         result.incompatible().addAll(sources.incompatible().subRangeSet(range)));
-        return missing.isEmpty() ? bytes[0] : -1;
+        return new Replacement(bytes[0], missing.isEmpty());
     }
 
     private interface Output<T> {
@@ -145,7 +158,7 @@ public final class SegmentRepair {
                 if (needed.isEmpty() || request.skipped().encloses(needed)) {
                     add(empty(fromOffset, toOffset));
                 } else {
-                    missing.accept(needed);
+                    missing.accept(Range.closedOpen(fromOffset, toOffset));
                 }
             }
         });
@@ -164,7 +177,7 @@ public final class SegmentRepair {
     private List<IntactBatches> readOwn(ReadableFile file, Damage damage, long from, long to) throws IOException {
         var start = new Boundary(damage.position(), damage.baseOffset());
         var end = new Boundary(damage.endPosition(), damage.nextOffset());
-        var scan = new SegmentScan(file, segment.path(), start, end, log.inspection()::epochAt);
+        var scan = segment.scan(file, start, end, log.inspection()::epochAt);
         return List.of(new IntactBatches(IntactBatches.collect(scan, from, to), Long.MAX_VALUE, 0));
     }
 
@@ -274,22 +287,36 @@ public final class SegmentRepair {
     private List<Damage> copy(Boundary end, CleanedFile target) throws IOException {
         List<Damage> left = new ArrayList<>();
         var start = new Boundary(0, segment.baseOffset());
-        var scan = new SegmentScan(segment.file(), segment.path(), start, end, log.inspection()::epochAt);
+        var scan = segment.scan(segment.file(), start, end, log.inspection()::epochAt);
         while (scan.next()) {
             Damage damage = scan.damage();
             if (damage == null) {
                 target.add(scan.batch().batch());
                 scan.batch().releaseLargeBatch();
-            } else if (replacementBytes(damage) >= 0) {
-                saveCompactionState(fill(damage, target::add, this::changed));
+            } else if (isWorthWriting(findReplacement(damage))) {
+                saveCompactionState(
+                        fill(damage, target::add, offsets -> left.add(addPlaceholder(offsets, damage, target))));
             } else {
-                left.add(target.addDamaged(
-                        new SalvagingReader(segment.file()),
-                        damage,
-                        abortMarkersIn(damage.baseOffset(), damage.nextOffset()),
-                        segment.maxTimestamp()));
+                left.add(addDamaged(segment.file(), damage, target));
             }
         }
         return left;
+    }
+
+    private Damage addPlaceholder(Range<Long> offsets, Damage replaced, CleanedFile target) throws IOException {
+        long from = offsets.lowerEndpoint();
+        long to = offsets.upperEndpoint();
+        ByteBuffer bytes = EmptyBatch.spanning(from, to, log.inspection().epochAt(to - 1));
+        bytes.put(bytes.limit() - 1, (byte) 1);
+        var damage = new Damage(0, bytes.remaining(), from, to, true, replaced.reason());
+        return addDamaged((into, position) -> into.put(bytes).position(), damage, target);
+    }
+
+    private Damage addDamaged(ReadableFile source, Damage damage, CleanedFile target) throws IOException {
+        return target.addDamaged(
+                new SalvagingReader(source),
+                damage,
+                abortMarkersIn(damage.baseOffset(), damage.nextOffset()),
+                segment.maxTimestamp());
     }
 }

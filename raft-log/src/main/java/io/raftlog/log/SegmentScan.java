@@ -33,10 +33,25 @@ final class SegmentScan {
     /** A place between two batches. */
     record Boundary(int position, long offset) {}
 
+    /** The entries of a segment's offset index. */
+    @FunctionalInterface
+    interface Indexed {
+        Indexed NONE = (lastOffset, position) -> false;
+
+        boolean contains(long lastOffset, int position);
+    }
+
+    private static final int SEARCH_WINDOW_BYTES = 64 << 10;
+
     private final SalvagingReader file;
     private final Path path;
     private final Boundary end;
     private final LongToIntFunction epochAt;
+
+    private Indexed indexed = Indexed.NONE;
+
+    /** Where the last chain of batches broke that nothing has confirmed. Its later batches would break there too. */
+    private int brokenAt;
 
     private Boundary next;
     private BatchCursor cursor;
@@ -54,6 +69,12 @@ final class SegmentScan {
         this.epochAt = epochAt;
         this.next = start;
         this.cursor = cursorAt(start, BatchCursor.SCAN_WINDOW_BYTES);
+    }
+
+    /** Lets the offset index confirm the batches between two damaged ranges. Returns this scan. */
+    SegmentScan confirmedBy(Indexed index) {
+        indexed = index;
+        return this;
     }
 
     /** Advances to the next batch or damage. Returns false at the end. */
@@ -107,7 +128,7 @@ final class SegmentScan {
     private Damage measure(Boundary start, String reason) throws IOException {
         Boundary claimed = claimedEnd(start);
         Boundary framed = claimed;
-        ByteBuffer window = ByteBuffer.allocate(BatchCursor.STEP_WINDOW_BYTES).limit(0);
+        ByteBuffer window = ByteBuffer.allocate(SEARCH_WINDOW_BYTES).limit(0);
         int windowPosition = 0;
         // No batch is shorter than its header.
         for (int at = start.position() + RecordBatch.HEADER_BYTES;
@@ -130,7 +151,8 @@ final class SegmentScan {
                 }
             }
         }
-        return between(start, end, claimed.position() == end.position(), reason);
+        // The offsets must agree too, because later segments may be missing.
+        return between(start, end, claimed.equals(end), reason);
     }
 
     private static Damage between(Boundary start, Boundary end, boolean singleBatch, String reason) {
@@ -158,7 +180,7 @@ final class SegmentScan {
      *   <li>The lengths and offset counts of the damaged batches lead to it.
      *   <li>The first damaged batch matches its CRC if it ends there.
      *   <li>It is intact, and the length of the first damaged batch leads to it.
-     *   <li>It is intact, and its successors continue to the end of the file, or for longer than any record could.
+     *   <li>It is intact, and its successors continue to an indexed batch, to the end of the file, or for longer than any record could.
      * </ul>
      *
      * @param claimed the end of the first damaged batch according to its header
@@ -169,22 +191,30 @@ final class SegmentScan {
         if (candidate.equals(framed) || hasWrongLengthOnly(start, claimed, candidate)) {
             return true;
         }
+        if (candidate.position() < brokenAt && candidate.position() != claimed.position()) {
+            return false;
+        }
         BatchCursor chain = cursorAt(candidate, BatchCursor.STEP_WINDOW_BYTES);
+        boolean isIntact = false;
         try {
             chain.next();
             chain.requireIntact(epochAt);
+            isIntact = true;
             // One successor shows that the base offset is right.
             long needed = candidate.position() == claimed.position()
                     ? chain.endPosition()
                     : (long) candidate.position() + RecordBatch.MAX_BYTES;
             int first = chain.position();
-            while (chain.next()) {
-                if (chain.endPosition() > needed) {
+            do {
+                if (indexed.contains(chain.nextOffset() - 1, chain.position())
+                        || (chain.position() > first && chain.endPosition() > needed)) {
                     return true;
                 }
-            }
+            } while (chain.next());
             return chain.position() > first || chain.nextOffset() == end.offset() || end.offset() == UNKNOWN_END;
         } catch (CorruptLogException notConfirmed) {
+            // The last header of the chain may be the damaged one.
+            brokenAt = isIntact ? chain.position() : brokenAt;
             return false;
         }
     }

@@ -158,7 +158,7 @@ final class TransactionIndex {
             Pages before = old.state.pages;
             ByteBuffer page = ByteBuffer.allocate(PAGE_BYTES);
             for (int i = 0; i < before.count(); i++) {
-                // A damaged page is copied too. Its readers report it, and the replica is then rebuilt.
+                // A damaged page is copied too. Its readers report it, and the segment is then rewritten.
                 old.file().read(page.clear(), (long) i * PAGE_BYTES);
                 target.write(List.of(page.flip()), (long) i * PAGE_BYTES);
             }

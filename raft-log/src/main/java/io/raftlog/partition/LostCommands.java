@@ -38,6 +38,9 @@ public final class LostCommands {
     /** Every version reads the format of this level. */
     private static final int CLUSTER_LEVEL = 1;
 
+    /** That many failed elections would hardly change exactly one bit of the term. */
+    private static final int UNLIKELY_TERM_JUMP = 64;
+
     private LostCommands() {}
 
     /**
@@ -76,10 +79,13 @@ public final class LostCommands {
                 if (batches.isEmpty() || batches.get(0).baseOffset() != offset) {
                     return Optional.empty();
                 }
-                if (batches.get(0).leaderEpoch() < term) {
+                long epoch = hasFlippedEpoch(log, batches, term)
+                        ? term
+                        : batches.get(0).leaderEpoch();
+                if (epoch < term) {
                     return offset == from && termBefore > 0 ? Optional.of(List.of()) : Optional.empty();
                 }
-                term = batches.get(0).leaderEpoch();
+                term = epoch;
                 var append = new AppendBatches(
                         term,
                         offset,
@@ -92,6 +98,24 @@ public final class LostCommands {
             return Optional.empty();
         }
         return Optional.of(commands);
+    }
+
+    /**
+     * Whether a batch is the only one with its epoch because of a flipped bit, which no CRC shows. It would otherwise decide which copy
+     * is the most up-to-date. Readers then find the batch damaged.
+     *
+     * @param before the epoch of its predecessor
+     */
+    private static boolean hasFlippedEpoch(PartitionLog log, List<RecordBatch> batches, long before)
+            throws IOException {
+        RecordBatch batch = batches.get(0);
+        long difference = Integer.toUnsignedLong(batch.leaderEpoch() ^ (int) before);
+        if (batches.size() > 1 || Long.bitCount(difference) != 1) {
+            return false;
+        }
+        return batch.nextOffset() == log.endOffset()
+                ? difference >= UNLIKELY_TERM_JUMP
+                : batchesOfOneTerm(log, batch.nextOffset()).get(0).leaderEpoch() == before;
     }
 
     private static List<RecordBatch> batchesOfOneTerm(PartitionLog log, long offset) throws IOException {

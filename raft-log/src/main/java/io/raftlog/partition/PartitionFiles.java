@@ -1,10 +1,12 @@
 package io.raftlog.partition;
 
+import com.google.common.collect.Range;
 import io.raftlog.log.BatchMissingException;
 import io.raftlog.log.OffsetDeletedException;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
+import io.raftlog.partition.seed.Retirement;
 import io.raftlog.raft.DamagedEntryException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ReplicaFiles;
@@ -18,6 +20,8 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Checks a partition's log against the commands of its Raft log before the Raft log is opened.
@@ -25,6 +29,8 @@ import java.util.Optional;
  * <p>Confined to one thread.
  */
 final class PartitionFiles implements ReplicaFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionFiles.class);
+
     private final OpenFiles files;
     private final PartitionLog log;
 
@@ -60,6 +66,9 @@ final class PartitionFiles implements ReplicaFiles {
                             log.startOffset(),
                             log.endOffset()));
         }
+        if (isDamaged(append)) {
+            return log.inspection().firstProblem();
+        }
         // An older copy of a segment may have valid batches that were truncated since. They begin where a term does.
         boolean beginsTerm = append.term() != lastTerm;
         lastTerm = append.term();
@@ -71,7 +80,12 @@ final class PartitionFiles implements ReplicaFiles {
         try {
             if (PartitionLogCommandCodec.decode(command) instanceof AppendBatches append
                     && append.baseOffset() >= files.applied().nextOffset()) {
-                files.writes().restore(append, data, Optional.empty());
+                if (isDamaged(append)) {
+                    // Nobody knows where in the damage the entry belongs. The repair takes it from there.
+                    Retirement.keep(log.disk(), log.directory(), append.baseOffset(), data);
+                } else {
+                    files.writes().restore(append, data, Optional.empty());
+                }
             }
         } catch (IllegalArgumentException doesNotFit) {
             // The entry does not continue the log. The caller's next check reports that.
@@ -89,8 +103,14 @@ final class PartitionFiles implements ReplicaFiles {
         } catch (IllegalArgumentException undecodable) {
             return false;
         }
-        Optional<ByteBuffer> bytes =
-                append.baseOffset() == log.endOffset() ? log.readTornTail(append.sizeBytes()) : Optional.empty();
+        if (isDamaged(append)) {
+            return committed && append.nextOffset() <= log.endOffset();
+        }
+        if (append.baseOffset() < files.applied().nextOffset()
+                || !files.writes().rewindTo(append.baseOffset())) {
+            return false;
+        }
+        Optional<ByteBuffer> bytes = log.readTornTail(append.sizeBytes());
         Optional<String> damage = bytes.flatMap(found -> mismatch(log, append, found));
         if (bytes.isEmpty() || (damage.isPresent() && !committed)) {
             return false;
@@ -114,6 +134,20 @@ final class PartitionFiles implements ReplicaFiles {
     @Override
     public Optional<List<Rebuilt>> commandsFrom(long offset, long term) throws IOException {
         return LostCommands.rebuild(log, offset, term);
+    }
+
+    private boolean isDamaged(AppendBatches append) {
+        return !log.inspection().isIntact()
+                && log.inspection()
+                        .damagedOffsets()
+                        .intersects(Range.closedOpen(append.baseOffset(), append.nextOffset()));
+    }
+
+    @Override
+    public void keepRemainder() throws IOException {
+        log.keepTornTail()
+                .ifPresent(kept ->
+                        LOG.warn("the batches after the damage at offset {} are kept in {}", log.endOffset(), kept));
     }
 
     @Override

@@ -66,6 +66,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     /** The end of the last committed entry whose batches could not be read for a follower; 0 if there is none. */
     private volatile long unreadableBelow;
 
+    private volatile @Nullable Unreadable unreadableUncommitted;
+
     private volatile long firstReplicatedOffset;
 
     /** The end of the records that were known to be committed before this replica was opened. */
@@ -284,9 +286,22 @@ final class PartitionStateMachine implements LogBackedStateMachine {
             if (applied().epochOf(append.baseOffset()) == (int) append.term()) {
                 log().inspection().suspect(append.baseOffset());
                 unreadableBelow = Math.max(unreadableBelow, append.nextOffset());
+            } else if (leaderTerm() != 0) {
+                unreadableUncommitted =
+                        new Unreadable(leaderTerm(), append.nextOffset(), String.valueOf(e.getMessage()));
             }
             throw e;
         }
+    }
+
+    private record Unreadable(long leaderTerm, long nextOffset, String reason) {}
+
+    /** Why this leader cannot send an entry that is not committed yet; empty once it is, or another replica leads. */
+    Optional<String> unreadableUncommitted() {
+        return Optional.ofNullable(unreadableUncommitted)
+                .filter(entry -> entry.leaderTerm() == leaderTerm()
+                        && entry.nextOffset() > applied().nextOffset())
+                .map(Unreadable::reason);
     }
 
     long unreadableBelow() {

@@ -80,6 +80,11 @@ public final class ReplicaRepair {
         maintainer.release(machine.unreadableBelow());
     }
 
+    /** The first thing that is known to be wrong with the replica. Cheap if nothing is. */
+    public Optional<String> problem() {
+        return inspection().firstProblem().or(machine::rebuildReason).or(machine::unreadableUncommitted);
+    }
+
     /** Why only a rebuild can help this replica; empty if that is not so. */
     public Optional<String> rebuildReason() {
         return machine.rebuildReason();

@@ -186,8 +186,19 @@ final class WriteQueue {
     /** Replaces the log's tail by the batches of an entry. Called before the first {@link #write}; see {@link PartitionLog#restore}. */
     synchronized void restore(AppendBatches command, ByteBuffer data, Optional<String> damage) throws IOException {
         try {
-            log.truncateTo(command.baseOffset());
+            if (!log.rewindTo(command.baseOffset())) {
+                log.truncateTo(command.baseOffset());
+            }
             log.restore(spansOf(command), data.duplicate(), damage);
+        } finally {
+            endOffset = log.endOffset();
+        }
+    }
+
+    /** See {@link PartitionLog#rewindTo}. Called before the first {@link #write}. */
+    synchronized boolean rewindTo(long offset) throws IOException {
+        try {
+            return log.rewindTo(offset);
         } finally {
             endOffset = log.endOffset();
         }

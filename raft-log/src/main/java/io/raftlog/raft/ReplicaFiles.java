@@ -72,6 +72,9 @@ public interface ReplicaFiles {
         return Optional.of(List.of());
     }
 
+    /** Keeps a copy of the bytes that no entry has taken, because opening the replica removes them. */
+    default void keepRemainder() throws IOException {}
+
     /** Makes all restored data durable. */
     default void force() throws IOException {}
 }

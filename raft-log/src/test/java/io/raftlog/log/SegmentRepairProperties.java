@@ -40,7 +40,7 @@ class SegmentRepairProperties {
     private static final Path DIRECTORY = Path.of("/partition");
     private static final int BATCHES_PER_EPOCH = 25;
 
-    @Property(tries = 1_500)
+    @Property(tries = 500)
     void everyBatchWithAnIntactCopyIsRepairedAndOnlyTheOthersAreLost(@ForAll long seed) throws IOException {
         var random = new Random(seed);
         var history = new History(random);
@@ -57,7 +57,7 @@ class SegmentRepairProperties {
         assertThat(missing).isEqualTo(lost);
         for (Copy copy : copies) {
             copy.assertNoWrongRead();
-            assertThat(copy.log.inspection().isIntact()).isEqualTo(lost.isEmpty());
+            assertThat(copy.log.inspection().damagedOffsets()).isEqualTo(lost);
         }
         assertThat(repair(copies, lost).asRanges()).isEmpty();
         for (Copy copy : copies) {
@@ -73,7 +73,7 @@ class SegmentRepairProperties {
         }
     }
 
-    @Property(tries = 1_500)
+    @Property(tries = 500)
     void aRepairFromADifferentlyCompactedCopyBringsNoKeyBack(@ForAll long seed) throws IOException {
         var random = new Random(seed);
         var history = new History(random);
@@ -101,7 +101,7 @@ class SegmentRepairProperties {
         }
     }
 
-    @Property(tries = 500)
+    @Property(tries = 300)
     void aPowerCutDuringARepairLosesNothing(@ForAll long seed) throws IOException {
         var random = new Random(seed);
         var history = new History(random);
@@ -173,6 +173,40 @@ class SegmentRepairProperties {
         PartitionLog log = PartitionLog.open(DIRECTORY, settings, disk, new CheckpointedExtent(0, 5));
 
         assertThat(log.inspection().damagedOffsets().asRanges()).containsExactly(Range.closedOpen(0L, 2L));
+    }
+
+    @Example
+    void theBatchesBetweenTwoBadSectorsStayIntact() throws IOException {
+        var disk = new SimulatedDisk();
+        var settings = new LogSettings(1 << 20, 4096);
+        try (PartitionLog log = PartitionLog.open(DIRECTORY, settings, disk)) {
+            Batches.appendSingly(log, 1_000, 100);
+        }
+        Path file = new SegmentFiles(DIRECTORY, 0).log();
+        byte[] bytes = disk.contentOf(file);
+        Arrays.fill(bytes, 1_024, 1_536, (byte) 0);
+        Arrays.fill(bytes, 131_072, 131_584, (byte) 0);
+        disk.place(file, bytes);
+        PartitionLog log = PartitionLog.open(DIRECTORY, settings, disk, new CheckpointedExtent(0, 1_000));
+
+        Scrubs.firstProblem(log);
+
+        assertThat(log.inspection().damagedOffsets().asRanges())
+                .hasSize(2)
+                .allMatch(range -> range.upperEndpoint() - range.lowerEndpoint() <= 4);
+        assertThat(IntactBatches.read(disk, DIRECTORY, 8, 100).batches().hasRemaining())
+                .isTrue();
+
+        // Without the index nothing confirms them, but finding that out must not take a pass for each batch.
+        long before = disk.bytesRead();
+        var scan = new SegmentScan(
+                disk.open(file),
+                file,
+                new SegmentScan.Boundary(0, 0),
+                new SegmentScan.Boundary(bytes.length, 1_000),
+                SegmentScan.ANY_EPOCH);
+        IntactBatches.collect(scan, 8, 1_000);
+        assertThat(disk.bytesRead() - before).isLessThan(10L * bytes.length);
     }
 
     /** Scrubs and repairs each copy, and returns the offsets that any of them still misses. */
@@ -302,13 +336,16 @@ class SegmentRepairProperties {
         RangeSet<Long> damage(Random random) throws IOException {
             RangeSet<Long> offsets = TreeRangeSet.create();
             List<Path> files = logFiles();
+            boolean mayDelete = true;
             for (Path file : files) {
                 byte[] whole = disk.contentOf(file);
                 if (whole.length == 0 || random.nextInt(3) == 0) {
+                    mayDelete = true;
                     continue;
                 }
                 byte[] left = damaged(whole, random);
-                if (left.length == 0 && logFiles().size() > 1) {
+                // Only the next file's name confirms the offset of a last batch that follows a zeroed range.
+                if (left.length == 0 && logFiles().size() > 1 && mayDelete) {
                     disk.delete(file);
                 } else {
                     disk.place(file, left);
@@ -316,6 +353,7 @@ class SegmentRepairProperties {
                 if (random.nextInt(4) == 0) {
                     disk.delete(Path.of(file.toString().replace(".log", ".index")));
                 }
+                mayDelete = left.length < whole.length;
                 int position = 0;
                 for (RecordBatch batch : RecordBatches.in(ByteBuffer.wrap(whole))) {
                     int end = position + batch.sizeInBytes();

@@ -70,6 +70,7 @@ class DeletionRules {
                     "LogRecovery.removeLeftovers",
                     "PartitionLog.deleteIndexes",
                     "SegmentIndexes.write",
+                    "PartitionLog.keepTornTail",
                     "SeedDownload.checkOrDiscard",
                     "SeedDownload.force",
                     "SeedDownload.receive",

@@ -3,6 +3,7 @@ package io.raftlog.partition.seed;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
@@ -31,6 +32,13 @@ public final class Retirement {
         disk.rename(files, replica.resolveSibling(replica.getFileName() + INFIX + UUID.randomUUID()));
         disk.syncDirectory(Objects.requireNonNull(replica.getParent()));
         return true;
+    }
+
+    /** Durably stores batches that a replica cannot take yet as a retired copy of their own. Replaces one with the same offset. */
+    public static void keep(Disk disk, Path replica, long baseOffset, ByteBuffer batches) throws IOException {
+        Path directory = replica.resolveSibling(replica.getFileName() + INFIX + baseOffset);
+        disk.createDirectories(directory);
+        disk.replace(directory.resolve("%020d.log".formatted(baseOffset)), batches);
     }
 
     /** The name of the replica's directory, from that of a retired one; empty for other names. */

@@ -65,7 +65,7 @@ record SalvagedLog(SavedLog log, QuarantinedCopy copy) {
         }
         for (ReplicaFiles.Rebuilt rebuilt : lost.get()) {
             LogEntryProto entry = entryOf(rebuilt, startIndex + entries.size());
-            if (!hasData(entry, files, /* committed= */ false)) {
+            if (!hasData(entry, files, /* committed= */ true)) {
                 return Optional.empty();
             }
             entries.add(entry);

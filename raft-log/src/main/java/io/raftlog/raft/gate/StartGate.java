@@ -235,15 +235,22 @@ public final class StartGate implements AutoCloseable {
             return false;
         }
         own.force();
+        own.keepRemainder();
         long lastTerm = salvaged.get().copy().last().term();
         // After a crash the log may have the entries already. Their commands must not be applied twice.
         List<LogEntryProto> missing = lastTerm < term ? entries : entries.subList(entries.size() - 1, entries.size());
         salvaged.get().log().followedBy(Math.max(term, lastTerm), missing).write(disk, log);
-        // The vote may be damaged, and the mark names what this replica has lost. An only voter needs neither.
+        // The vote may be damaged, and the mark names what this replica has lost.
         disk.delete(log.resolve(VoteFile.FILE));
         VoteFile.open(disk, log).save(new Vote(Math.max(term, lastTerm), ""));
         disk.delete(own.directory().resolve(DurableMark.FILE));
         disk.syncDirectory(own.directory());
+        // An only voter never truncates, so all salvaged entries count as committed, and the damaged ones pass the
+        // gate.
+        try (DurableMark mark = DurableMark.open(disk, own.directory())) {
+            mark.advance(salvaged.get().copy().last());
+            mark.force();
+        }
         quarantineDirectory.release(groupId);
         quarantined.remove(groupId);
         LOG.warn(

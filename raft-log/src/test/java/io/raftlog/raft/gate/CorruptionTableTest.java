@@ -5,6 +5,7 @@ import static io.raftlog.raft.gate.CorruptionTableTest.Outcome.INTACT;
 import static io.raftlog.raft.gate.CorruptionTableTest.Outcome.QUARANTINED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Range;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.journal.Journal;
 import io.raftlog.raft.journal.VoteFile;
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -209,6 +211,83 @@ class CorruptionTableTest {
         }
 
         assertThat(Files.readAllBytes(segment)).startsWith(damaged);
+    }
+
+    /** Kills a replica with a checkpoint after ten records, then one entry of ten batches, and then three large entries. */
+    private ReplicaFiles killedAfterACheckpoint(int valueBytes) throws Exception {
+        Path live = directory.resolve("live");
+        try (var partition = new LonePartition(live)) {
+            partition.start(ReplicaHistory.UNKNOWN);
+            partition.appendTogether(10, 100);
+        }
+        try (var partition = new LonePartition(live)) {
+            partition.start(ReplicaHistory.UNKNOWN);
+            partition.appendTogether(10, valueBytes);
+            for (int i = 0; i < 3; i++) {
+                partition.appendTogether(1, Journal.MAX_DATA_BYTES + 1);
+            }
+            partition.awaitMark();
+            LonePartition.copy(live, directory.resolve("killed"));
+        }
+        return new ReplicaFiles(directory.resolve("killed"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 20_000})
+    void aDamagedBatchInsideAnEntryCostsAtMostItself(int valueBytes) throws Exception {
+        boolean journaled = 10 * valueBytes < Journal.MAX_DATA_BYTES;
+        ReplicaFiles files = killedAfterACheckpoint(valueBytes);
+        files.flip(files.records(), files.positionOf(15) + 70);
+
+        try (var partition = new LonePartition(files.directory())) {
+            assertThat(partition.start(ReplicaHistory.UNKNOWN)).isEmpty();
+            assertThat(partition.repairFrom(List.of()).asRanges())
+                    .isEqualTo(journaled ? Set.of() : Set.of(Range.closedOpen(15L, 16L)));
+            assertThat(partition.endOffset()).isEqualTo(23);
+        }
+    }
+
+    @Test
+    void aBadSectorAcrossTheCheckpointCostsOnlyTheBatchesThatTheJournalLacks() throws Exception {
+        ReplicaFiles files = killedAfterACheckpoint(100);
+        files.zero(files.records(), files.positionOf(9), files.positionOf(12) - files.positionOf(9));
+
+        try (var partition = new LonePartition(files.directory())) {
+            assertThat(partition.start(ReplicaHistory.UNKNOWN)).isEmpty();
+            Path kept = Path.of(files.partition() + ".retired-10");
+            assertThat(partition.repairFrom(List.of(kept)).asRanges()).containsExactly(Range.closedOpen(9L, 10L));
+        }
+    }
+
+    @Test
+    void aRecoveryKeepsTheBatchesAfterADamagedOne() throws Exception {
+        ReplicaFiles files = killedAfterACheckpoint(20_000);
+        files.flip(files.records(), files.positionOf(20) + 70);
+        Files.delete(files.votes());
+
+        try (var partition = new LonePartition(files.directory())) {
+            assertThat(partition.start(ReplicaHistory.UNKNOWN)).isPresent();
+            partition.takeOver(2_000_000);
+            assertThat(partition.repairFrom(List.of()).asRanges()).containsExactly(Range.closedOpen(20L, 21L));
+            assertThat(partition.endOffset()).isEqualTo(23);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {15, 22})
+    void aFlippedEpochCostsARecoveryOnlyItsBatch(long offset) throws Exception {
+        ReplicaFiles files = killedAfterACheckpoint(100);
+        int epochPosition = 12;
+        files.flip(files.records(), files.positionOf(offset) + epochPosition);
+        Files.delete(files.saved());
+
+        try (var partition = new LonePartition(files.directory())) {
+            assertThat(partition.start(ReplicaHistory.UNKNOWN)).isPresent();
+            partition.takeOver(2_000_000);
+            assertThat(partition.repairFrom(List.of()).asRanges())
+                    .containsExactly(Range.closedOpen(offset, offset + 1));
+            assertThat(partition.endOffset()).isEqualTo(23);
+        }
     }
 
     @Test

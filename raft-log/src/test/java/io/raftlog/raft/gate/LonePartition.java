@@ -4,12 +4,20 @@ import static io.raftlog.raft.Polling.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.ImmutableRangeSet;
+import com.google.common.collect.RangeSet;
+import io.raftlog.log.BatchSource;
+import io.raftlog.log.IntactBatches;
+import io.raftlog.log.LogInspection;
+import io.raftlog.log.LogPolicy;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.FetchResult;
 import io.raftlog.partition.PartitionReplica;
+import io.raftlog.partition.ReplicaRepair;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.GroupQuarantinedException;
 import io.raftlog.raft.HostConfigs;
@@ -25,6 +33,7 @@ import io.raftlog.record.RecordBatchBuilder;
 import io.raftlog.record.RecordBatches;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -124,6 +133,38 @@ final class LonePartition implements AutoCloseable {
         AppendResult result =
                 writable().append(builder.build(-1, (short) -1, -1)).get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
         assertThat(result).isInstanceOf(AppendResult.Appended.class);
+    }
+
+    /** Appends batches of one record each as one entry, to a segment that has room for all. */
+    void appendTogether(int batches, int valueBytes) throws Exception {
+        PartitionReplica leader = writable();
+        leader.maintainer()
+                .setPolicy(new LogPolicy(Integer.MAX_VALUE, Long.MAX_VALUE, Optional.empty(), Optional.empty()));
+        var builder = new RecordBatchBuilder(CompressionCodec.NONE, 1 << 20);
+        builder.tryAppend(1_000, null, UTF_8.encode("x".repeat(valueBytes)), List.of());
+        ByteBuffer batch = builder.build(-1, (short) -1, -1);
+        for (var appended :
+                leader.append(Stream.generate(batch::duplicate).limit(batches).toList(), "")) {
+            assertThat(appended.get(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isInstanceOf(AppendResult.Appended.class);
+        }
+    }
+
+    long endOffset() {
+        return writable().status().orElseThrow().highWatermark();
+    }
+
+    /** Scrubs and repairs the replica from the logs in these directories, and returns the offsets that stay missing. */
+    RangeSet<Long> repairFrom(List<Path> directories) throws IOException {
+        ReplicaRepair repair = writable().repair();
+        for (long offset = 0; offset != LogInspection.END; ) {
+            offset = repair.scrub(offset, bytes -> true);
+        }
+        repair.inspect();
+        List<BatchSource> sources = directories.stream()
+                .<BatchSource>map(
+                        source -> (from, to) -> List.of(IntactBatches.read(new LocalDisk(), source, from, to)))
+                .toList();
+        return repair.attempt(sources, ImmutableRangeSet.of()).orElseThrow().missing();
     }
 
     /** Reads the values of all records from this replica. */

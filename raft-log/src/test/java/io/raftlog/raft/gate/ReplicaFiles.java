@@ -6,7 +6,10 @@ import io.raftlog.raft.journal.JournalFiles;
 import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.journal.Vote;
 import io.raftlog.raft.journal.VoteFile;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -55,6 +58,15 @@ record ReplicaFiles(Path directory) {
                     .reduce((first, second) -> second)
                     .orElseThrow();
         }
+    }
+
+    /** Where the batch with this base offset begins in {@link #records}. */
+    int positionOf(long baseOffset) throws IOException {
+        int position = 0;
+        for (RecordBatch batch : RecordBatches.in(ByteBuffer.wrap(Files.readAllBytes(records())))) {
+            position += batch.baseOffset() < baseOffset ? batch.sizeInBytes() : 0;
+        }
+        return position;
     }
 
     void flip(Path file, int position) throws IOException {
