@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
  * @param problem the first damage, with its file and position
  * @param missing the offsets for which no node has returned an intact batch
  * @param unanswered the nodes that could not be asked
+ * @param incompatible whether a node has some of the missing batches, but compacted too differently
  * @param noOtherIsBetter whether the other replicas that could be asked lack the missing batches too
  * @param failure why the repair could not be written
  */
@@ -26,17 +27,18 @@ record DamageReport(
         String problem,
         ImmutableRangeSet<Long> missing,
         List<Integer> unanswered,
+        boolean incompatible,
         boolean noOtherIsBetter,
         Optional<String> failure) {
 
     private static final int MAX_LISTED_RANGES = 10;
 
     static DamageReport found(String problem) {
-        return new DamageReport(problem, ImmutableRangeSet.of(), List.of(), false, Optional.empty());
+        return new DamageReport(problem, ImmutableRangeSet.of(), List.of(), false, false, Optional.empty());
     }
 
     DamageReport failed(String reason) {
-        return new DamageReport(problem, missing, unanswered, noOtherIsBetter, Optional.of(reason));
+        return new DamageReport(problem, missing, unanswered, incompatible, noOtherIsBetter, Optional.of(reason));
     }
 
     /** @param partition as in {@code orders/0} */
@@ -57,6 +59,13 @@ record DamageReport(
                 .with("--offsets", inclusive(missing.span(), "-"))
                 .with("--apply")
                 .toString();
+        if (incompatible) {
+            return notice(
+                    partition,
+                    lacks + "the other copies are compacted too differently. Consumers wait there",
+                    "the replica is rebuilt if that can help. Or take their records, although deleted keys may come back: "
+                            + skip);
+        }
         return unanswered.isEmpty()
                 ? notice(
                         partition,

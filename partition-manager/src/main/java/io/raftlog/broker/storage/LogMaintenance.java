@@ -61,6 +61,16 @@ public final class LogMaintenance implements AutoCloseable {
             Function<PartitionId, Optional<Integer>> leaders,
             Consumer<Command> reports) {}
 
+    /**
+     * What {@link #skip} may do.
+     *
+     * @param offsets only batches in this range are given up
+     * @param apply false to change nothing
+     * @param force whether to go on although some nodes do not respond
+     * @param onlyWithAborts whether to change nothing if a lost batch may be an abort marker that this replica knows nothing about
+     */
+    public record SkipRequest(Range<Long> offsets, boolean apply, boolean force, boolean onlyWithAborts) {}
+
     private final OpenReplicas replicas;
     private final Supplier<Set<PartitionId>> busy;
     private final LogRetention retention;
@@ -175,14 +185,11 @@ public final class LogMaintenance implements AutoCloseable {
      * Replaces the damaged batches of this node's replica that no node has an intact copy of by empty ones, so that consumers pass them.
      * All nodes are asked for them once more first.
      *
-     * @param offsets only batches in this range are given up
-     * @param apply false to change nothing
-     * @param force whether to go on although some nodes do not respond
      * @return the offsets that are given up; none if this node has no open replica. Fails with a {@link
      *     io.raftlog.broker.runtime.RequestException} if they are not
      */
-    public CompletableFuture<RangeSet<Long>> skip(PartitionId id, Range<Long> offsets, boolean apply, boolean force) {
-        CompletableFuture<RangeSet<Long>> skipped = repairer.skip(id, offsets, apply, force);
+    public CompletableFuture<RangeSet<Long>> skip(PartitionId id, SkipRequest request) {
+        CompletableFuture<RangeSet<Long>> skipped = repairer.skip(id, request);
         repairTask.wake();
         return skipped;
     }

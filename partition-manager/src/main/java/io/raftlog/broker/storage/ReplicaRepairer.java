@@ -1,7 +1,6 @@
 package io.raftlog.broker.storage;
 
 import com.google.common.collect.ImmutableRangeSet;
-import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.StatusNotice;
@@ -53,12 +52,7 @@ final class ReplicaRepairer {
 
     private record State(DamageReport report, int attempts, long dueNanos) {}
 
-    private record Skip(
-            PartitionId id,
-            Range<Long> offsets,
-            boolean apply,
-            boolean force,
-            CompletableFuture<RangeSet<Long>> done) {}
+    private record Skip(PartitionId id, LogMaintenance.SkipRequest request, CompletableFuture<RangeSet<Long>> done) {}
 
     private final int nodeId;
     private final OpenReplicas replicas;
@@ -100,7 +94,7 @@ final class ReplicaRepairer {
             repair.releaseUnreadableEntries();
             State state = damaged.get(replica);
             boolean due = state == null
-                    ? !repair.inspection().isIntact() || repair.rebuildReason().isPresent()
+                    ? !repair.inspection().isIntact() || repair.problem().isPresent()
                     : nanoTime.getAsLong() - state.dueNanos() >= 0
                             || repair.inspection().hasSuspects();
             if (due) {
@@ -116,7 +110,7 @@ final class ReplicaRepairer {
         ReplicaRepair repair = replica.repair();
         try {
             repair.inspect();
-            Optional<String> problem = repair.inspection().firstProblem().or(repair::rebuildReason);
+            Optional<String> problem = repair.problem();
             if (problem.isPresent() && !damaged.containsKey(replica)) {
                 LOG.error("the replica of {} on this node is damaged: {}", nameOf(replica), problem.get());
                 damaged.put(replica, new State(DamageReport.found(problem.get()), 0, nanoTime.getAsLong()));
@@ -146,7 +140,7 @@ final class ReplicaRepairer {
             if (result.isEmpty()) {
                 return false;
             }
-            Optional<String> problem = repair.inspection().firstProblem().or(repair::rebuildReason);
+            Optional<String> problem = repair.problem();
             if (problem.isEmpty()) {
                 LOG.info("the replica of {} on this node is repaired", nameOf(replica));
                 damaged.remove(replica);
@@ -160,6 +154,7 @@ final class ReplicaRepairer {
                             problem.get(),
                             missing,
                             List.copyOf(session.unanswered()),
+                            incompatible,
                             !missing.isEmpty() && !incompatible && session.isAnswered(),
                             Optional.empty()));
             // A retired copy shows that a rebuild has not helped.
@@ -202,8 +197,8 @@ final class ReplicaRepairer {
     }
 
     /** See {@link LogMaintenance#skip}. The next {@link #run} does the work. */
-    CompletableFuture<RangeSet<Long>> skip(PartitionId id, Range<Long> offsets, boolean apply, boolean force) {
-        var skip = new Skip(id, offsets, apply, force, new CompletableFuture<>());
+    CompletableFuture<RangeSet<Long>> skip(PartitionId id, LogMaintenance.SkipRequest request) {
+        var skip = new Skip(id, request, new CompletableFuture<>());
         skips.add(skip);
         return skip.done();
     }
@@ -215,15 +210,16 @@ final class ReplicaRepairer {
             skip.done().complete(ImmutableRangeSet.of());
             return true;
         }
-        replica.repair().suspect(skip.offsets().lowerEndpoint());
+        replica.repair().suspect(skip.request().offsets().lowerEndpoint());
         if (!attempt(replica, ImmutableRangeSet.of())) {
             return false;
         }
         Optional<DamageReport> report = reportOf(replica);
-        RangeSet<Long> lost =
-                report.map(found -> found.missing().subRangeSet(skip.offsets())).orElse(ImmutableRangeSet.of());
+        RangeSet<Long> lost = report.map(
+                        found -> found.missing().subRangeSet(skip.request().offsets()))
+                .orElse(ImmutableRangeSet.of());
         List<Integer> unanswered = report.map(DamageReport::unanswered).orElse(List.of());
-        if (!lost.isEmpty() && !unanswered.isEmpty() && !skip.force()) {
+        if (!lost.isEmpty() && !unanswered.isEmpty() && !skip.request().force()) {
             return refuse(
                     skip,
                     ErrorCode.INVALID_REQUEST,
@@ -231,7 +227,9 @@ final class ReplicaRepairer {
                             + " of " + nameOf(replica),
                     "start the missing nodes. If their disks are lost, add --force");
         }
-        if (skip.apply() && !lost.isEmpty()) {
+        boolean waits =
+                skip.request().onlyWithAborts() && replica.repair().inspection().mayLackAborts();
+        if (skip.request().apply() && !lost.isEmpty() && !waits) {
             if (!attempt(replica, lost)) {
                 return false;
             }

@@ -176,16 +176,16 @@ final class RetiredCopies {
         VerifyReplicaResponse leader = pending == null || pending.isCompletedExceptionally()
                 ? VerifyReplicaResponse.getDefaultInstance()
                 : pending.join();
-        if (leader.getVerified() && !hasSameHistory(state.last, leader)) {
+        if (!leader.getVerified() || copy.hasRecordsIn(damagedOn(leader))) {
+            state.response = ask(id, state);
+        } else if (hasSameHistory(state.last, leader)) {
+            directory.delete(copy);
+            LOG.info("deleted the retired copy of {}, whose leader is verified", image.nameOf(id));
+        } else {
             LOG.warn(
                     "{} lacks committed records of its former replica on this node; the files are kept in {}",
                     image.nameOf(id),
                     directory.abandon(copy));
-        } else if (leader.getVerified() && !copy.hasRecordsIn(damagedOn(leader))) {
-            directory.delete(copy);
-            LOG.info("deleted the retired copy of {}, whose leader is verified", image.nameOf(id));
-        } else {
-            state.response = ask(id, state);
         }
     }
 

@@ -242,8 +242,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         configCapacity,
                         Audit.NONE),
                 new CompactionHandler(metadata, id -> Optional.empty(), () -> {}, clock),
-                new SkipHandler(
-                        (id, offsets, apply, force) -> CompletableFuture.completedFuture(ImmutableRangeSet.of())),
+                new SkipHandler((id, request) -> CompletableFuture.completedFuture(ImmutableRangeSet.of())),
                 membership(),
                 new RecoveryHandler(
                         "test",

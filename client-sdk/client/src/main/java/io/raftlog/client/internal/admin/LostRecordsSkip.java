@@ -41,16 +41,21 @@ final class LostRecordsSkip {
                 .filter(Objects::nonNull)
                 .toList();
         CompletableFuture<Void> all = CompletableFuture.completedFuture(null);
-        for (int i = 0; i < nodes.size(); i++) {
-            NodeAddress node = nodes.get(i);
-            boolean last = i == nodes.size() - 1;
-            all = all.thenCompose(previous -> ask(node, last));
+        // The replicas whose index can restore a lost abort marker go first. Otherwise aborted records could count as
+        // committed.
+        for (boolean onlyWithAborts : request.getDryRun() ? List.of(false) : List.of(true, false)) {
+            var round = request.toBuilder().setOnlyWithAborts(onlyWithAborts).build();
+            for (int i = 0; i < nodes.size(); i++) {
+                NodeAddress node = nodes.get(i);
+                boolean last = i == nodes.size() - 1;
+                all = all.thenCompose(previous -> ask(node, round, last));
+            }
         }
         return all.thenApply(done -> List.copyOf(lost));
     }
 
-    private CompletableFuture<Void> ask(NodeAddress node, boolean last) {
-        return router.call(node, ClusterGrpc.getSkipLostRecordsMethod(), request, TIMEOUT)
+    private CompletableFuture<Void> ask(NodeAddress node, SkipLostRecordsRequest round, boolean last) {
+        return router.call(node, ClusterGrpc.getSkipLostRecordsMethod(), round, TIMEOUT)
                 .handle((response, thrown) -> {
                     if (thrown == null) {
                         answered = true;
