@@ -98,8 +98,9 @@
     <!-- The seed of all property tests. It is fixed so that a build fails only because of a code change. Leave it empty
          for random seeds. -->
     <raftlog.seed>1</raftlog.seed>
-    <!-- Most tests end before the C2 JIT compiler pays off. Disabling it saves a third of the CPU time. -->
-    <surefire.compiler>-XX:TieredStopAtLevel=1</surefire.compiler>
+    <!-- Most tests end before the C2 JIT compiler pays off. Disabling it saves a third of the CPU time. It also shrinks the
+         code cache, which the cluster search would fill. -->
+    <surefire.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</surefire.compiler>
   </properties>
 
   <dependencyManagement>
