@@ -241,9 +241,9 @@ public final class RecoveryPlan {
                 .orElse(ReplicaSurvey.newBuilder().addAllVoters(assigned).build());
         boolean awaitsTakeover =
                 newest.isEmpty() && inProgress.filter(Reassignment::isTakeover).isPresent();
-        // A quorum of empty replicas would begin at offset 0.
-        boolean onlyQuarantined = newest.isEmpty()
-                && latest.filter(copy -> copy.getValue().getHighWatermark() > 0).isPresent();
+        // The open replicas may be a quorum and lack committed records nevertheless. Empty ones would begin at offset
+        // 0.
+        boolean onlyQuarantined = copies.values().stream().anyMatch(copy -> hasCommittedBeyond(copy, configuration));
         if (awaitsTakeover || forgotten.isPresent() || onlyQuarantined || !hasQuorum(configuration, votes)) {
             takeOver(id, assigned, forgotten.or(() -> latest));
             return;
