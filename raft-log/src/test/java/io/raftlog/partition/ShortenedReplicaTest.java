@@ -97,14 +97,12 @@ class ShortenedReplicaTest {
     }
 
     @Test
-    void aReplicaWhoseRecordsAreCorruptStopsNeitherItsNodeNorTheOthers() throws Exception {
+    void aReplicaWhoseLogCannotBeOpenedStopsNeitherItsNodeNorTheOthers() throws Exception {
         cluster.append(Batches.of("a"));
         cluster.awaitAllAt(1);
         int victim = cluster.followerOf(cluster.awaitLeader());
         cluster.stop(victim);
-        Path log = cluster.logDirectory(victim).resolve("00000000000000000000.log");
-        Files.move(log, log.resolveSibling("00000000000000000007.log"));
-        Files.write(log, new byte[70]);
+        Files.delete(cluster.logDirectory(victim).resolve("00000000000000000000.log"));
 
         cluster.start(victim);
 

@@ -22,9 +22,11 @@ import io.raftlog.peer.v1.BacklogRequest;
 import io.raftlog.peer.v1.LeaderQuery;
 import io.raftlog.peer.v1.PauseMember;
 import io.raftlog.peer.v1.Ping;
+import io.raftlog.peer.v1.ReadBatchesRequest;
 import io.raftlog.peer.v1.ReadLeaseRequest;
 import io.raftlog.peer.v1.RequestPreVotes;
 import io.raftlog.peer.v1.SeedRequest;
+import io.raftlog.peer.v1.VerifyReplicaRequest;
 import io.raftlog.protocol.ByteStrings;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,8 +69,10 @@ final class PeerGrammar {
                 call("metadata-presence", Empty.getDescriptor()),
                 call("recovery-survey", SurveyRequest.getDescriptor()),
                 call("recovery-order", RecoveryOrder.getDescriptor()),
-                call("recovery-confirm", RecoveryOrder.getDescriptor())));
-        for (String method : List.of("heartbeats", "partition-seeds", "metadata-seeds", "metadata-feed")) {
+                call("recovery-confirm", RecoveryOrder.getDescriptor()),
+                call("verify-replica", VerifyReplicaRequest.getDescriptor())));
+        for (String method :
+                List.of("heartbeats", "partition-seeds", "metadata-seeds", "metadata-feed", "intact-batches")) {
             templates.add(new Template(
                     "STREAM " + method,
                     List.of(),
@@ -78,6 +82,8 @@ final class PeerGrammar {
         templates.add(seedMessage("metadata-seeds", Variables.METADATA_GROUP, List.of()));
         templates.add(seedMessage("partition-seeds", Variables.PARTITION_GROUP, List.of("MESSAGE partition-seeds")));
         templates.add(seedMessage("metadata-seeds", Variables.METADATA_GROUP, List.of("MESSAGE metadata-seeds")));
+        templates.add(
+                message("intact-batches", ReadBatchesRequest.getDescriptor(), Variables.PARTITION_GROUP, List.of()));
         templates.add(new Template(
                 "MESSAGE metadata-feed",
                 List.of("STREAM metadata-feed"),
@@ -133,6 +139,8 @@ final class PeerGrammar {
                 // Omit the command: the node would refuse the order before reading it, because no coordinator is
                 // running to confirm the order.
                 case "command" -> ProtoGenerator.ABSENT;
+                case "group_id" ->
+                    method.equals("verify-replica") ? ProtoGenerator.bytes(Variables.PARTITION_GROUP) : null;
                 default -> null;
             });
             return Inputs.named("CALL", payload(method, generator.generate(request)));
@@ -140,12 +148,16 @@ final class PeerGrammar {
     }
 
     private static Template seedMessage(String method, String group, List<String> earlier) {
+        return message(method, SeedRequest.getDescriptor(), group, earlier);
+    }
+
+    private static Template message(String method, Descriptor type, String group, List<String> earlier) {
         List<String> after = new ArrayList<>(List.of("STREAM " + method));
         after.addAll(earlier);
         return new Template("MESSAGE " + method + "+".repeat(earlier.size()), after, choices -> {
             var generator = new ProtoGenerator(
                     choices, field -> field.getName().equals("group_id") ? ProtoGenerator.bytes(group) : null);
-            return Inputs.named("MESSAGE", generator.generate(SeedRequest.getDescriptor()));
+            return Inputs.named("MESSAGE", generator.generate(type));
         });
     }
 
