@@ -7,9 +7,12 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.protocol.v1.RecoverRequest;
+import io.raftlog.protocol.v1.RecoverResponse;
 import io.raftlog.protocol.v1.SkipLostRecordsRequest;
 import io.raftlog.protocol.v1.SkipLostRecordsResponse;
 import io.raftlog.tier.Slow;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -130,6 +133,33 @@ class RepairedBatchesTest {
 
         eventually().until(() -> nodes.files(3).partitions().equals(List.of(group.toString())) && isSettled());
         eventually().untilAsserted(() -> assertThat(nodes.readAll(orders)).isEqualTo(acknowledged));
+    }
+
+    /** A recovery does not use a retired copy. Without its checkpoint, nothing shows that its records were committed. */
+    @Test
+    void aRetiredCopyIsKeptIfARecoveryHasGivenUpItsRecords() throws Exception {
+        start("0");
+        nodes.close();
+        byte[] intact = nodes.files(1).records(group);
+        Path retired = nodes.files(1).root().resolve("partitions/" + group + ".retired-1");
+        Files.write(Files.createDirectory(retired).resolve("00000000000000000000.log"), intact);
+        for (int nodeId : NODES) {
+            nodes.files(nodeId).loseReplica(group);
+        }
+        nodes.start();
+
+        var cluster = nodes.client(1).cluster();
+        eventually().until(() -> {
+            RecoverResponse plan = cluster.recover(RecoverRequest.getDefaultInstance());
+            var apply = RecoverRequest.newBuilder().setPlanId(plan.getPlanId()).setApply(true);
+            return plan.getPartitionsCount() == 1
+                    && !cluster.recover(apply.build()).hasError();
+        });
+
+        Path kept = nodes.files(1).root().resolve("abandoned").resolve(retired.getFileName());
+        eventually()
+                .untilAsserted(() ->
+                        assertThat(kept.resolve("00000000000000000000.log")).hasBinaryContent(intact));
     }
 
     private boolean isSettled() {

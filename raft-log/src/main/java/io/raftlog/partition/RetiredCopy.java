@@ -9,7 +9,9 @@ import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The files of a replica that was rebuilt, moved away or replaced by a seed. They may hold the last intact copy of a batch, so they
@@ -19,18 +21,40 @@ import java.util.Optional;
  */
 public record RetiredCopy(Disk disk, Path directory) {
 
-    /** A record that a copy knew to be committed, identified as in Raft by its position and its term. */
-    public record Committed(long offset, int leaderEpoch) {}
+    /**
+     * A record of the copy, identified as in Raft by its position and its term. A log that has it has all earlier ones too.
+     *
+     * @param committed whether the copy knew it to be committed
+     */
+    public record Last(long offset, int leaderEpoch, boolean committed) {}
 
-    /** The last record of the copy's checkpoint; empty if there is none, or the checkpoint is damaged. */
-    public Optional<Committed> lastCommitted() throws IOException {
+    /** The last record of the copy's checkpoint, if that is readable, and the last intact one after it, if there is one. */
+    public List<Last> lastRecords() throws IOException {
+        Optional<Last> checkpointed = lastCheckpointed();
+        Optional<Last> later = Optional.empty();
+        long offset = checkpointed.map(last -> last.offset() + 1).orElse(0L);
+        for (long before = -1; offset > before; ) {
+            before = offset;
+            for (RecordBatch batch : RecordBatches.in(
+                    IntactBatches.read(disk, directory, offset, Long.MAX_VALUE).batches())) {
+                offset = batch.nextOffset();
+                later = batch.count() > 0
+                        ? Optional.of(new Last(batch.lastOffset(), batch.leaderEpoch(), false))
+                        : later;
+            }
+        }
+        return Stream.concat(checkpointed.stream(), later.stream()).toList();
+    }
+
+    private Optional<Last> lastCheckpointed() throws IOException {
         try {
             return new CheckpointFile(disk, directory)
                     .read()
                     .filter(checkpoint -> checkpoint.nextOffset() > checkpoint.logStartOffset())
-                    .map(checkpoint -> new Committed(
+                    .map(checkpoint -> new Last(
                             checkpoint.nextOffset() - 1,
-                            EpochStart.byOffset(checkpoint.epochs()).applyAsInt(checkpoint.nextOffset() - 1)));
+                            EpochStart.byOffset(checkpoint.epochs()).applyAsInt(checkpoint.nextOffset() - 1),
+                            true));
         } catch (CorruptLogException damaged) {
             return Optional.empty();
         }

@@ -6,6 +6,7 @@ import com.google.common.collect.TreeRangeSet;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.partition.RetiredCopy;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>The partition's leader has read all of its own log from its disk since the copy was retired.
  *   <li>The copy has no intact batch that is damaged there. Otherwise the leader is repaired from it first.
- *   <li>The leader has the last record of the copy's checkpoint. Otherwise the partition has lost committed records, and the copy is
+ *   <li>The leader has all records of the copy that may have been acknowledged. Otherwise the partition has lost some, and the copy is
  *       moved to {@code abandoned/}.
  * </ul>
  *
@@ -58,17 +60,20 @@ final class RetiredCopies {
     /** A copy that waits for longer is reported, because it takes disk space. */
     private static final Duration WARNING_AGE = Duration.ofHours(1);
 
+    /** See {@link RetiredCopy#lastRecords}. */
+    private static final int MAX_OFFSETS = 2;
+
     private static final long MAX_AGE_MS = Duration.ofDays(365).toMillis();
 
     /** A copy that waits for its leader's verification. */
     private static final class Waiting {
         final long seenNanos;
-        final Optional<RetiredCopy.Committed> last;
+        final List<RetiredCopy.Last> last;
 
         @Nullable
         CompletableFuture<VerifyReplicaResponse> response;
 
-        Waiting(long seenNanos, Optional<RetiredCopy.Committed> last) {
+        Waiting(long seenNanos, List<RetiredCopy.Last> last) {
             this.seenNanos = seenNanos;
             this.last = last;
         }
@@ -116,14 +121,17 @@ final class RetiredCopies {
             return VerifyReplicaResponse.getDefaultInstance();
         }
         var response = VerifyReplicaResponse.newBuilder()
-                .setVerified(true)
-                .setLeaderEpoch(replica.epochAt(request.getOffset(), RecordBatch.NO_LEADER_EPOCH))
+                .setTerm(replica.leadingEpoch())
                 .setLogStartOffset(replica.logStartOffset());
+        request.getOffsetsList().stream()
+                .limit(MAX_OFFSETS)
+                .forEach(offset -> response.addLeaderEpochs(replica.epochAt(offset, RecordBatch.NO_LEADER_EPOCH)));
         for (Range<Long> damaged :
                 replica.repair().inspection().damagedOffsets().asRanges()) {
             response.addDamagedBuilder().setFromOffset(damaged.lowerEndpoint()).setToOffset(damaged.upperEndpoint());
         }
-        return response.build();
+        // A replica that was deposed meanwhile has no term to compare with.
+        return response.setVerified(response.getTerm() != 0).build();
     }
 
     List<StatusNotice> notices(int nodeId) {
@@ -166,7 +174,7 @@ final class RetiredCopies {
         }
         Waiting state = waiting.get(copy);
         if (state == null) {
-            state = new Waiting(nanoTime.getAsLong(), copy.lastCommitted());
+            state = new Waiting(nanoTime.getAsLong(), copy.lastRecords());
             waiting.put(copy, state);
         }
         CompletableFuture<VerifyReplicaResponse> pending = state.response;
@@ -178,7 +186,7 @@ final class RetiredCopies {
                 : pending.join();
         if (!leader.getVerified() || copy.hasRecordsIn(damagedOn(leader))) {
             state.response = ask(id, state);
-        } else if (hasSameHistory(state.last, leader)) {
+        } else if (!mayHaveLostRecords(state.last, leader)) {
             directory.delete(copy);
             LOG.info("deleted the retired copy of {}, whose leader is verified", image.nameOf(id));
         } else {
@@ -189,10 +197,17 @@ final class RetiredCopies {
         }
     }
 
-    private static boolean hasSameHistory(Optional<RetiredCopy.Committed> last, VerifyReplicaResponse leader) {
-        return last.filter(record -> record.offset() >= leader.getLogStartOffset()
-                        && record.leaderEpoch() != leader.getLeaderEpoch())
-                .isEmpty();
+    /**
+     * Whether the leader lacks a record of the copy that may have been acknowledged. One that the copy did not know to be committed was
+     * only truncated, unless a recovery has given up entries since.
+     */
+    private static boolean mayHaveLostRecords(List<RetiredCopy.Last> last, VerifyReplicaResponse leader) {
+        return IntStream.range(0, last.size()).anyMatch(i -> {
+            RetiredCopy.Last record = last.get(i);
+            return record.offset() >= leader.getLogStartOffset()
+                    && record.leaderEpoch() != leader.getLeaderEpochs(i)
+                    && (record.committed() || RecoveryPlan.isBetween(record.leaderEpoch(), leader.getTerm()));
+        });
     }
 
     private static RangeSet<Long> damagedOn(VerifyReplicaResponse leader) {
@@ -208,7 +223,7 @@ final class RetiredCopies {
                 .setGroupId(ByteStrings.of(id.asUuid()))
                 .setMaxAgeMs(
                         Duration.ofNanos(nanoTime.getAsLong() - state.seenNanos).toMillis())
-                .setOffset(state.last.map(RetiredCopy.Committed::offset).orElse(-1L))
+                .addAllOffsets(state.last.stream().map(RetiredCopy.Last::offset).toList())
                 .build();
         boolean leads =
                 replicas.replica(id).filter(own -> own.leadingEpoch() != 0).isPresent();
