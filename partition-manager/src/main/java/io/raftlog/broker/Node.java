@@ -245,7 +245,9 @@ public final class Node implements AutoCloseable {
                         consensus.host().peers().port(),
                         consensus.liveness()::suspects,
                         id -> consensus.liveness().leaders().find(id).map(leader -> leader.nodeId()),
-                        consensus.reports()::report)));
+                        consensus.reports()::report,
+                        consensus.metadata().groupId(),
+                        consensus.host()::scrub)));
         context.monitoring().ifPresent(monitoring -> monitoring.metrics().register(logs));
         context.notices().add(logs::notices);
         storage.state().watchPeers(consensus.liveness()::producerPressure);
@@ -253,7 +255,8 @@ public final class Node implements AutoCloseable {
         measureBudgets(context, consensus, coordinator);
         Recovery recovery = Recovery.start(context, storage, consensus);
         Serving serving = Serving.start(context, storage, consensus, logs, coordinator, recovery);
-        BackgroundTasks tasks = resources.add(new BackgroundTasks(context, storage, consensus, serving, logs));
+        BackgroundTasks tasks =
+                resources.add(new BackgroundTasks(context, storage, consensus, serving, logs));
         var handover = new LeadershipHandover(
                 consensus.groups(),
                 config.timing().election(),

@@ -17,6 +17,8 @@ import java.util.Optional;
  * <p>Writes must not be concurrent.
  */
 public final class MetadataSnapshotFile {
+    public static final String NAME = "snapshot";
+
     /** {@code RLMD}: raftlog metadata. */
     private static final int MAGIC = 0x524C4D44;
 
@@ -28,7 +30,7 @@ public final class MetadataSnapshotFile {
     public MetadataSnapshotFile(Disk disk, Path directory) {
         this.disk = disk;
         this.directory = directory;
-        this.file = new ChecksummedFile(disk, directory.resolve("snapshot"), MAGIC, Format.METADATA_SNAPSHOT.newest());
+        this.file = new ChecksummedFile(disk, directory.resolve(NAME), MAGIC, Format.METADATA_SNAPSHOT.newest());
     }
 
     Disk disk() {
@@ -72,5 +74,10 @@ public final class MetadataSnapshotFile {
         } catch (IllegalArgumentException e) {
             throw new CorruptLogException(file.path(), 0, String.valueOf(e.getMessage()));
         }
+    }
+
+    /** See {@link ChecksummedFile#damage}. */
+    Optional<String> damage() throws IOException {
+        return file.damage();
     }
 }

@@ -251,6 +251,11 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     }
 
     @Override
+    public Optional<String> checkpointDamage() throws IOException {
+        return file == null ? Optional.empty() : file.damage();
+    }
+
+    @Override
     public void leaderReady(long term) {
         leadership.began(Objects.requireNonNull(groupLogs, "not opened yet").apply(term));
     }

@@ -62,4 +62,9 @@ public final class CheckpointFile {
             throw new CorruptLogException(file.path(), 0, String.valueOf(e.getMessage()));
         }
     }
+
+    /** See {@link ChecksummedFile#damage}. */
+    Optional<String> damage() throws IOException {
+        return file.damage();
+    }
 }

@@ -380,6 +380,11 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     @Override
+    public Optional<String> checkpointDamage() throws IOException {
+        return files.checkpointFile().damage();
+    }
+
+    @Override
     public long purgeable(long index) {
         return seedHolds.purgeable(index);
     }

@@ -1,5 +1,6 @@
 package io.raftlog.raft;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
@@ -80,6 +81,14 @@ public interface ReplicatedStateMachine {
      * Without checkpoints, the Raft log is never purged.
      */
     default Optional<Checkpoint> checkpoint() {
+        return Optional.empty();
+    }
+
+    /**
+     * Reads the last {@link #checkpoint} that was written or restored from the device, and returns why it is missing or damaged there;
+     * empty if it is intact. Never concurrent with a write of a checkpoint or with {@link #installSeed}.
+     */
+    default Optional<String> checkpointDamage() throws IOException {
         return Optional.empty();
     }
 

@@ -20,6 +20,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -49,17 +50,20 @@ public final class LogMaintenance implements AutoCloseable {
      */
     private static final int COMPACTION_MEMORY_BYTES = (int) Math.min(HeapShare.COMPACTION.bytes(), 32 << 20);
     /**
-     * The other nodes, as repairs need them.
+     * The Raft groups and the other nodes, as the scrub and repairs need them.
      *
      * @param isDown whether the failure detector suspects a node
      * @param leaders the node that leads a partition, if it is another one
      * @param reports receives the requests to rebuild a replica
+     * @param scrub see {@link io.raftlog.raft.host.RaftHost#scrub}
      */
     public record Cluster(
             PeerPort port,
             IntPredicate isDown,
             Function<PartitionId, Optional<Integer>> leaders,
-            Consumer<Command> reports) {}
+            Consumer<Command> reports,
+            UUID metadataGroup,
+            Function<UUID, List<String>> scrub) {}
 
     /**
      * What {@link #skip} may do.
@@ -123,7 +127,13 @@ public final class LogMaintenance implements AutoCloseable {
                 new Throttle(ReplicaScrubber.MIN_BYTES_PER_SECOND),
                 new Throttle(config.limits().seedBytesPerSecond()));
         this.scrub = new ReplicaScrubber(
-                replicas::replicas, directory.disk(), directory.scrubProgress(), pace, clock, System::nanoTime);
+                replicas::replicas,
+                new ReplicaScrubber.RaftFiles(cluster.metadataGroup(), cluster.scrub()),
+                directory.disk(),
+                directory.scrubProgress(),
+                pace,
+                clock,
+                System::nanoTime);
         this.scrubTask = tasks.create("scrub", scrub::run);
         var peers = new RepairPeers(config.nodeId(), cluster.port(), cluster.isDown(), directory, replicas);
         this.repairer = new ReplicaRepairer(

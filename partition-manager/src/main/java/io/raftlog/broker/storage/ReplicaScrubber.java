@@ -12,11 +12,13 @@ import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +42,9 @@ final class ReplicaScrubber {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaScrubber.class);
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    /** By then the metadata group is open. */
+    private static final Duration FIRST_METADATA_SCRUB = Duration.ofMinutes(1);
+
     private static final Duration SAVE_INTERVAL = Duration.ofSeconds(10);
 
     /** The scrub of one open replica. Only {@link #run} writes the fields, except {@link #wanted}. */
@@ -77,7 +82,15 @@ final class ReplicaScrubber {
      */
     record Pace(Duration interval, IoThrottle throttle, IoThrottle urgent) {}
 
+    /**
+     * The files of the Raft groups besides their records.
+     *
+     * @param scrub see {@link io.raftlog.raft.host.RaftHost#scrub}
+     */
+    record RaftFiles(UUID metadataGroup, Function<UUID, List<String>> scrub) {}
+
     private final Supplier<Collection<PartitionReplica>> replicas;
+    private final RaftFiles raftFiles;
     private final Disk disk;
     private final Path file;
     private final Pace pace;
@@ -90,6 +103,7 @@ final class ReplicaScrubber {
     private Map<UUID, ScrubProgress> saved;
 
     private long savedNanos;
+    private long metadataDueNanos;
 
     /** The size of all replicas when they last changed or the progress was saved. */
     private long totalBytes;
@@ -97,12 +111,14 @@ final class ReplicaScrubber {
     /** @param replicas the serving replicas; a rebuilt replica is a new object */
     ReplicaScrubber(
             Supplier<Collection<PartitionReplica>> replicas,
+            RaftFiles raftFiles,
             Disk disk,
             Path file,
             Pace pace,
             InstantSource clock,
             LongSupplier nanoTime) {
         this.replicas = replicas;
+        this.raftFiles = raftFiles;
         this.disk = disk;
         this.file = file;
         this.pace = pace;
@@ -110,6 +126,7 @@ final class ReplicaScrubber {
         this.nanoTime = nanoTime;
         this.saved = ScrubProgress.read(disk, file);
         this.savedNanos = nanoTime.getAsLong();
+        this.metadataDueNanos = savedNanos + Math.min(pace.interval().toNanos(), FIRST_METADATA_SCRUB.toNanos());
     }
 
     /** Reads at most one segment. Returns the delay before the next run. */
@@ -119,6 +136,10 @@ final class ReplicaScrubber {
             scrubs.keySet().retainAll(Set.copyOf(open));
             open.forEach(replica -> scrubs.computeIfAbsent(replica, this::resume));
             totalBytes = measure();
+        }
+        if (!pace.interval().isZero() && nanoTime.getAsLong() - metadataDueNanos >= 0) {
+            metadataDueNanos = nanoTime.getAsLong() + pace.interval().toNanos();
+            scrubRaftFiles(raftFiles.metadataGroup());
         }
         long nowMs = clock.millis();
         Optional<Scrub> next = scrubs.values().stream()
@@ -178,10 +199,15 @@ final class ReplicaScrubber {
         }
         scrub.progress = next == LogInspection.END ? scrub.progress.finish() : scrub.progress.at(next);
         if (next == LogInspection.END) {
+            scrubRaftFiles(scrub.replica.id().asUuid());
             scrub.verifiedNanos = scrub.leaderPassNanos;
             scrub.wanted = null;
         }
         return true;
+    }
+
+    private void scrubRaftFiles(UUID group) {
+        raftFiles.scrub().apply(group).forEach(damage -> LOG.warn("the scrub rewrites a damaged file: {}", damage));
     }
 
     private long measure() {

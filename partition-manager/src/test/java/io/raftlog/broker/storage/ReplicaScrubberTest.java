@@ -133,7 +133,13 @@ class ReplicaScrubberTest {
     private ReplicaScrubber scrubber(Duration interval) {
         var pace = new ReplicaScrubber.Pace(interval, bytes -> (throttledBytes += bytes) > 0, bytes -> true);
         return new ReplicaScrubber(
-                () -> List.of(replica), new LocalDisk(), folder.resolve("progress"), pace, () -> now, () -> 0);
+                () -> List.of(replica),
+                new ReplicaScrubber.RaftFiles(UUID.randomUUID(), group -> List.of()),
+                new LocalDisk(),
+                folder.resolve("progress"),
+                pace,
+                () -> now,
+                () -> 0);
     }
 
     private static List<Path> list(Path directory) throws IOException {

@@ -68,20 +68,41 @@ public final class ChecksummedFile {
      * @throws CorruptLogException if the file is damaged
      */
     public Optional<ByteBuffer> read() throws IOException {
-        if (!disk.list(directory()).contains(String.valueOf(path.getFileName()))) {
+        if (!exists()) {
             return Optional.empty();
         }
         try (DiskFile file = disk.open(path)) {
-            // Check the length before allocating: a damaged file may claim any size.
-            ByteBuffer prefix = ByteBuffer.allocate(PREFIX_BYTES);
-            file.read(prefix, 0);
-            requireLength(prefix.flip(), file.size());
-            ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
-            if (file.read(bytes, 0) < bytes.capacity()) {
-                throw new CorruptLogException(path, bytes.position(), "was cut short while it was read");
-            }
-            return Optional.of(contentOf(bytes.flip()));
+            return Optional.of(read(file));
         }
+    }
+
+    /** Reads the file from the device, and returns why it is missing or damaged there; empty if it is intact. */
+    public Optional<String> damage() throws IOException {
+        if (!exists()) {
+            return Optional.of(path + " is missing");
+        }
+        try (DiskFile file = disk.openUncached(path)) {
+            read(file);
+            return Optional.empty();
+        } catch (CorruptLogException damaged) {
+            return Optional.of(String.valueOf(damaged.getMessage()));
+        }
+    }
+
+    private boolean exists() throws IOException {
+        return disk.list(directory()).contains(String.valueOf(path.getFileName()));
+    }
+
+    private ByteBuffer read(DiskFile file) throws IOException {
+        // Check the length before allocating: a damaged file may claim any size.
+        ByteBuffer prefix = ByteBuffer.allocate(PREFIX_BYTES);
+        file.read(prefix, 0);
+        requireLength(prefix.flip(), file.size());
+        ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
+        if (file.read(bytes, 0) < bytes.capacity()) {
+            throw new CorruptLogException(path, bytes.position(), "was cut short while it was read");
+        }
+        return contentOf(bytes.flip());
     }
 
     private void requireLength(ByteBuffer prefix, long size) throws CorruptLogException {

@@ -81,8 +81,12 @@ public final class GroupCheckpoints {
         return last;
     }
 
-    /** Resets the last checkpoint to the last entry of the seed that was just installed. */
-    public synchronized TermIndex seedInstalled() {
+    /**
+     * Installs the state machine's seed, whose last entry becomes the last checkpoint. The lock keeps an older checkpoint that is being
+     * written from replacing the seed.
+     */
+    public synchronized TermIndex installSeed() {
+        machine.installSeed();
         EntryPosition position = machine.restored().orElseThrow();
         bytesSinceCheckpoint.set(0);
         entriesSinceCheckpoint.set(0);
@@ -175,14 +179,27 @@ public final class GroupCheckpoints {
                 : interval;
     }
 
+    /** Takes a new checkpoint if the last one is damaged on the device. Returns the damage; empty if there was none. */
+    public synchronized Optional<String> scrub() throws IOException {
+        Optional<String> damage = closed || last.getIndex() < 0 ? Optional.empty() : machine.checkpointDamage();
+        if (damage.isPresent()) {
+            takeUnlessBefore(last.getIndex());
+        }
+        return damage;
+    }
+
     private synchronized void take() throws IOException {
+        takeUnlessBefore(last.getIndex() + 1);
+    }
+
+    private void takeUnlessBefore(long minIndex) throws IOException {
         if (closed) {
             return;
         }
         bytesSinceCheckpoint.set(0);
         entriesSinceCheckpoint.set(0);
         Optional<Checkpoint> checkpoint = machine.checkpoint();
-        if (checkpoint.isPresent() && checkpoint.get().applied().index() > last.getIndex()) {
+        if (checkpoint.isPresent() && checkpoint.get().applied().index() >= minIndex) {
             checkpoint.get().write();
             last = TermIndex.valueOf(
                     checkpoint.get().applied().term(),

@@ -193,6 +193,16 @@ public final class DurableMark implements AutoCloseable {
         }
     }
 
+    /** Writes and forces the latest value even if it has not changed, which repairs any damage. That is cheaper than a check. */
+    public void refresh() throws IOException {
+        synchronized (this) {
+            if (!closed) {
+                writeSlot(Objects.requireNonNull(latest.get()));
+            }
+        }
+        force();
+    }
+
     /** Forces the last written slot to disk, unless it is already durable. */
     void force() throws IOException {
         synchronized (forceLock) {

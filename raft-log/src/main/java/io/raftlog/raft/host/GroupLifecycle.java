@@ -205,6 +205,15 @@ final class GroupLifecycle {
         }
     }
 
+    /** See {@link RaftHost#scrub}. */
+    List<String> scrub(UUID groupId) {
+        try {
+            return machine(server.getDivision(RaftGroupId.valueOf(groupId))).scrub();
+        } catch (IOException | IllegalStateException notOpen) {
+            return List.of();
+        }
+    }
+
     private static RatisStateMachine machine(RaftServer.Division division) {
         return (RatisStateMachine) division.getStateMachine();
     }

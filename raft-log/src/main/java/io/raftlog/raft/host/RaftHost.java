@@ -374,6 +374,16 @@ public final class RaftHost implements AutoCloseable {
         leaderlessGroups.release(preferredHere);
     }
 
+    /**
+     * Checks a group's checkpoint, saved log, vote and durable mark on the device, and writes the damaged ones again from memory.
+     * Only a start reads them otherwise, which would quarantine the replica. Blocks. Does nothing unless the group is open.
+     *
+     * @return what was damaged
+     */
+    public List<String> scrub(UUID groupId) {
+        return lifecycle.scrub(groupId);
+    }
+
     public GroupRecovery recovery() {
         return new GroupRecovery(server, elections, lifecycle, gate);
     }

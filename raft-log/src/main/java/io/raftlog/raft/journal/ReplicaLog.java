@@ -292,6 +292,19 @@ public final class ReplicaLog {
         }
     }
 
+    /** Saves the log again if its file is damaged on the device. Returns the damage; empty if there was none. */
+    public Optional<String> scrub() throws IOException {
+        synchronized (saveLock) {
+            Optional<String> damage = isClosed()
+                    ? Optional.empty()
+                    : SavedLog.fileIn(disk, directory).damage();
+            if (damage.isPresent()) {
+                save(durableFrom(startIndex()));
+            }
+            return damage;
+        }
+    }
+
     private synchronized SavedLog durableFrom(long index) {
         return new SavedLog(id, flushedSequence, index, entries(index, flushIndex + 1), members);
     }

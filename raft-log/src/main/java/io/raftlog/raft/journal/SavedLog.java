@@ -110,7 +110,7 @@ public record SavedLog(
         fileIn(disk, directory).write(bytes.flip());
     }
 
-    private static ChecksummedFile fileIn(Disk disk, Path directory) {
+    static ChecksummedFile fileIn(Disk disk, Path directory) {
         return new ChecksummedFile(disk, directory.resolve(FILE), MAGIC, VERSION);
     }
 

@@ -151,6 +151,33 @@ public final class VoteFile {
         }
     }
 
+    /**
+     * Writes each copy again that differs from the vote on the device. Returns the damage; empty if there was none.
+     *
+     * @throws IOException if a write fails. The node must then halt
+     */
+    public synchronized Optional<String> scrub() throws IOException {
+        Optional<String> damage = Optional.empty();
+        for (int copy = 0; copy < 2; copy++) {
+            if (isDamaged(copy)) {
+                damage = Optional.of(path + " has a damaged copy at byte " + copy * COPY_BYTES);
+                try (DiskFile file = disk.open(path)) {
+                    writeCopy(file, copy, vote);
+                }
+            }
+        }
+        return damage;
+    }
+
+    private boolean isDamaged(int copy) {
+        try (DiskFile device = disk.openUncached(path)) {
+            return !readCopy(device, path, copy).equals(Optional.of(vote));
+        } catch (IOException notChecked) {
+            // The replica may have been removed just now, or the process may lack file descriptors.
+            return false;
+        }
+    }
+
     private static void writeCopy(DiskFile file, int copy, Vote vote) throws IOException {
         file.write(List.of(encode(vote)), (long) copy * COPY_BYTES);
         file.force();

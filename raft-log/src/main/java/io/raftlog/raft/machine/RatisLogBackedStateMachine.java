@@ -223,8 +223,8 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     }
 
     @Override
-    void seedInstalled() throws IOException {
-        super.seedInstalled();
+    void installSeed() throws IOException {
+        super.installSeed();
         recent.truncate(0);
     }
 }

@@ -26,7 +26,9 @@ import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.workaround.ClosingLeader;
 import io.raftlog.raft.workaround.ProposalPermits;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -172,6 +174,29 @@ public class RatisStateMachine extends BaseStateMachine
             // already halted the process.
         }
         return again.get();
+    }
+
+    /** See {@link io.raftlog.raft.host.RaftHost#scrub}. */
+    public final List<String> scrub() {
+        List<String> found = new ArrayList<>();
+        GroupCheckpoints open = checkpoints;
+        ReplicaLog entries = log;
+        VoteFile voteFile = votes;
+        if (open == null || entries == null || voteFile == null) {
+            return found;
+        }
+        orHalt("scrub", () -> {
+            try {
+                open.scrub().ifPresent(found::add);
+                entries.scrub().ifPresent(found::add);
+            } catch (IOException | UncheckedIOException e) {
+                // Both files are replaced atomically, so the next scrub may try again.
+                found.add(e + ", which is not repaired");
+            }
+            voteFile.scrub().ifPresent(found::add);
+            mark.refresh();
+        });
+        return found;
     }
 
     final void wakeCheck() {
@@ -386,15 +411,12 @@ public class RatisStateMachine extends BaseStateMachine
     @Override
     public void pause() {
         getLifeCycle().transition(LifeCycle.State.PAUSING);
-        orHalt("installing a seed", () -> {
-            machine.installSeed();
-            seedInstalled();
-        });
+        orHalt("installing a seed", this::installSeed);
         getLifeCycle().transition(LifeCycle.State.PAUSED);
     }
 
-    void seedInstalled() throws IOException {
-        TermIndex end = Objects.requireNonNull(checkpoints).seedInstalled();
+    void installSeed() throws IOException {
+        TermIndex end = Objects.requireNonNull(checkpoints).installSeed();
         mark.directoryReplaced(new EntryPosition(end.getTerm(), end.getIndex()));
     }
 
