@@ -8,6 +8,7 @@ import io.raftlog.common.FileTree;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.metadata.MetadataSnapshotFile;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.RetiredCopy;
 import io.raftlog.partition.seed.Retirement;
@@ -230,6 +231,16 @@ public final class DataDirectory implements AutoCloseable {
         OwnerOnly.createDirectory(metadata());
         sync(root);
         FileTree.delete(trashed);
+    }
+
+    /** Like {@link #discardMetadata}, but keeps the snapshot, and the seed that is about to replace it atomically. */
+    public void discardMetadataBesideSnapshot() throws IOException {
+        for (String name : disk.list(metadata())) {
+            if (!name.startsWith(MetadataSnapshotFile.NAME)) {
+                disk.delete(metadata().resolve(name));
+            }
+        }
+        disk.syncDirectory(metadata());
     }
 
     Path partition(PartitionId id) {

@@ -46,6 +46,14 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
     }
 
     @Override
+    public void setAside() throws IOException {
+        directory.markJoined();
+        if (directory.hasMetadata()) {
+            host.recovery().quarantine(groupId, "its Raft log is missing");
+        }
+    }
+
+    @Override
     public void discard() throws IOException {
         // Write the "joined" marker first, so that after a crash this node does not restart as a founder.
         directory.markJoined();
@@ -79,6 +87,8 @@ public record HostedMetadataReplica(RaftHost host, DataDirectory directory, UUID
     public void join(MetadataSeed seed, List<RaftMember> voters) throws IOException {
         // Delete the "observer" marker first, so that the replica counts as lost if its files are ever missing.
         directory.unmarkObserver();
+        host.removeGroup(groupId);
+        directory.discardMetadataBesideSnapshot();
         host.joinGroupFromSeed(
                 groupId, seed.install().term(), voters, config.addresses().raftAdvertised());
     }

@@ -49,6 +49,9 @@ public final class MetadataReplica {
         /** Durably records that this node has no replica on purpose. */
         void observe() throws IOException;
 
+        /** Durably keeps a lost replica from being opened or founded again. A recovery can still use its files. */
+        void setAside() throws IOException;
+
         /** Deletes the replica's files, even if they are quarantined. */
         void discard() throws IOException;
 
@@ -61,7 +64,7 @@ public final class MetadataReplica {
         /** Prepares the download of the state with which an observer's new replica begins. */
         MetadataSeed newSeed() throws IOException;
 
-        /** Creates a replica from a complete seed. The leader will add it to the group. */
+        /** Creates a replica from a complete seed, in the place of one that was set aside. The leader will add it to the group. */
         void join(MetadataSeed seed, List<RaftMember> voters) throws IOException;
     }
 
@@ -71,11 +74,8 @@ public final class MetadataReplica {
     private final boolean founder;
     private final Function<RaftMember, RemoteGroupState> probe;
     private String lastAwaited = "";
-    /**
-     * Whether {@link #discard} has deleted this node's lost replica, which means that the cluster has recorded the
-     * loss.
-     */
-    private boolean discarded;
+    /** Whether the cluster has recorded the loss of this node's replica, whose files are still there. */
+    private boolean setAside;
 
     /**
      * @param nodeId this node
@@ -113,7 +113,7 @@ public final class MetadataReplica {
                 LOG.warn("this node's replica of the metadata cannot be used", e);
             }
         }
-        if (discarded || group.isObserver()) {
+        if (isObserver()) {
             return State.OUTSIDE;
         }
         if (group.wasOpened()) {
@@ -128,13 +128,18 @@ public final class MetadataReplica {
     }
 
     /**
-     * Deletes the lost replica. Call this once the cluster has recorded the loss: the cluster then removes the old
-     * replica from the group before it adds a new one.
+     * Gives up the lost replica. Call this once the cluster has recorded the loss: the cluster then removes the old
+     * replica from the group before it adds a new one. The files stay until a seed replaces them, because the other
+     * voters may be lost too before that.
      */
-    synchronized void discard() throws IOException {
+    synchronized void setAside() throws IOException {
         LOG.warn("this node's replica of the metadata is lost: it is rebuilt from the other nodes");
-        group.discard();
-        discarded = true;
+        group.setAside();
+        setAside = true;
+    }
+
+    synchronized boolean isSetAside() {
+        return setAside;
     }
 
     private State prepareFirstStart() throws IOException {
@@ -170,12 +175,11 @@ public final class MetadataReplica {
     /** Creates an empty replica. Call this only after the cluster has allowed this node to be added to the group. */
     synchronized void join() throws IOException {
         group.join();
-        discarded = false;
     }
 
     /** Like {@link #join()}, for an observer. */
     synchronized void join(MetadataSeed seed, List<RaftMember> voters) throws IOException {
-        discarded = false;
+        setAside = false;
         group.join(seed, voters);
     }
 
@@ -185,18 +189,20 @@ public final class MetadataReplica {
 
     /** Deletes a replica that has left the group, and makes this node an observer. */
     synchronized void retire() throws IOException {
-        discarded = false;
+        setAside = false;
         group.discard();
         group.observe();
     }
 
-    /** Records that this node is an observer. It must have no replica. */
+    /** Records that this node is an observer. It must have no replica. While one is set aside, a restart must still find that lost. */
     synchronized void observe() throws IOException {
-        group.observe();
+        if (!setAside) {
+            group.observe();
+        }
     }
 
     synchronized boolean isObserver() {
-        return group.isObserver();
+        return setAside || group.isObserver();
     }
 
     synchronized boolean exists() {

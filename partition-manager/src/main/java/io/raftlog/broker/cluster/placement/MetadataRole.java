@@ -62,7 +62,7 @@ public final class MetadataRole implements AutoCloseable {
     }
 
     /**
-     * Gives a node without a replica its first role. In a cluster where all nodes vote, it opens an empty replica.
+     * Gives a node without a replica its first role. It observes, unless it is a founding node that is a voter already.
      *
      * @param version the metadata version that includes this node's registration
      * @return false if the leader cannot tell yet
@@ -76,7 +76,7 @@ public final class MetadataRole implements AutoCloseable {
                 return false;
             }
             // A founding node is among the voters before it has a replica.
-            if (view.get().getNodeCount() <= MetadataStateMachine.MAX_NODES_WITHOUT_OBSERVERS || votesIn(view.get())) {
+            if (votesIn(view.get())) {
                 replica.join();
                 return true;
             }
@@ -184,6 +184,12 @@ public final class MetadataRole implements AutoCloseable {
             reportLoss();
             return INTERVAL;
         }
+        if (replica.isSetAside()
+                && !shouldVote()
+                && !group.images().latest().membership().lostMetadata().containsKey(nodeId)) {
+            // Other nodes have taken its place among the voters.
+            retire();
+        }
         if (!view.getWanted() || (seed == null && !beginSeed())) {
             cancelSeed();
             return INTERVAL;
@@ -194,7 +200,9 @@ public final class MetadataRole implements AutoCloseable {
     /** Makes the leader drop this node from the voters, because the replica that it counts on is gone. */
     private void reportLoss() throws IOException, InterruptedException, ExecutionException {
         if (group.propose(Commands.replaceMetadataReplica(nodeId, directoryId)).get() instanceof MetadataReply.Done) {
-            retire();
+            group.known().save();
+            group.feed().start();
+            replica.setAside();
         }
     }
 

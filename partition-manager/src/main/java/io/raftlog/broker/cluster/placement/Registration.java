@@ -126,7 +126,7 @@ public final class Registration {
             }
             if (state == MetadataReplica.State.LOST) {
                 propose(Commands.replaceMetadataReplica(node.nodeId(), node.directoryId()));
-                replica.discard();
+                replica.setAside();
                 return Duration.ZERO;
             }
             // A leader with this node's id cannot refuse the registration, because no proposal is routed to it.
