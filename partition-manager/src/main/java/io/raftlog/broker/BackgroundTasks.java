@@ -24,6 +24,7 @@ import io.raftlog.broker.cluster.placement.PlannerTask;
 import io.raftlog.broker.cluster.placement.Registration;
 import io.raftlog.broker.cluster.placement.ReplicaMover;
 import io.raftlog.broker.cluster.placement.ReplicaReconciler;
+import io.raftlog.broker.cluster.recovery.LocalCopies;
 import io.raftlog.broker.cluster.repair.RepairLoop;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
@@ -99,7 +100,13 @@ final class BackgroundTasks implements AutoCloseable {
     /** Whether the tasks that need the registration may run. */
     private volatile boolean started;
 
-    BackgroundTasks(NodeContext node, Storage storage, Consensus consensus, Serving serving, LogMaintenance logs)
+    BackgroundTasks(
+            NodeContext node,
+            Storage storage,
+            Consensus consensus,
+            Serving serving,
+            LogMaintenance logs,
+            LocalCopies copies)
             throws NodeStartException {
         NodeConfig config = node.config();
         int nodeId = config.nodeId();
@@ -132,6 +139,7 @@ final class BackgroundTasks implements AutoCloseable {
                 images::latest,
                 groups,
                 storage.replicas(),
+                copies::useBest,
                 storage.directory().newReplicas(),
                 consensus.reports()::report,
                 partition -> consensus

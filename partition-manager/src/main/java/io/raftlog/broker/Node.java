@@ -256,7 +256,7 @@ public final class Node implements AutoCloseable {
         Recovery recovery = Recovery.start(context, storage, consensus);
         Serving serving = Serving.start(context, storage, consensus, logs, coordinator, recovery);
         BackgroundTasks tasks =
-                resources.add(new BackgroundTasks(context, storage, consensus, serving, logs));
+                resources.add(new BackgroundTasks(context, storage, consensus, serving, logs, recovery.copies()));
         var handover = new LeadershipHandover(
                 consensus.groups(),
                 config.timing().election(),

@@ -1,6 +1,7 @@
 package io.raftlog.broker;
 
 import io.raftlog.broker.cluster.recovery.EpochExchange;
+import io.raftlog.broker.cluster.recovery.LocalCopies;
 import io.raftlog.broker.cluster.recovery.LostMajorityCheck;
 import io.raftlog.broker.cluster.recovery.RecoveryCoordinator;
 import io.raftlog.broker.cluster.recovery.RollbackGuard;
@@ -20,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
  */
 record Recovery(
         RecoveryCoordinator coordinator,
+        LocalCopies copies,
         LostMajorityCheck check,
         EpochExchange epochs,
         RollbackGuard rollbacks,
@@ -54,12 +56,14 @@ record Recovery(
         node.resources().add(checks::interrupt);
         checks.wake();
 
+        var copies = new LocalCopies(
+                consensus.host(), consensus.metadata().groupId(), storage.directory(), storage.replicas());
         Survivor survivor = node.resources()
                 .add(new Survivor(
                         new RaftMember(nodeId, node.config().addresses().raftAdvertised()),
                         consensus.metadata(),
                         storage.directory(),
-                        storage.replicas(),
+                        copies,
                         generation));
         node.notices().addFirst(survivor::notices);
         node.resources()
@@ -71,6 +75,7 @@ record Recovery(
         node.notices().add(orphans::notices);
         return new Recovery(
                 new RecoveryCoordinator(nodeId, consensus.metadata(), survivor, generation, node.clock()),
+                copies,
                 check,
                 epochs,
                 rollbacks,

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
 /**
  * Decides how a cluster continues with the replicas that are left; see {@code docs/design/recovery.md}. A group
  * that has a quorum keeps all its entries. In any other group, the most up-to-date replica (Raft §5.4.1) becomes the
- * only voter. That may be a quarantined one: it must not vote, but what it has is as good as any other copy.
+ * only voter. That may be a quarantined or retired one: it must not vote, but what it has is as good as any other copy.
  *
  * <p>Immutable. A pure function of the surveys, in which the surviving nodes report the state of their replicas.
  */
@@ -222,8 +222,10 @@ public final class RecoveryPlan {
     private void plan(PartitionId id, List<Integer> assigned) {
         SortedMap<Integer, ReplicaSurvey> usable = remaining(id, RecoveryPlan::hasEntries);
         Optional<Map.Entry<Integer, ReplicaSurvey>> newest = best(usable.entrySet().stream(), assigned);
-        SortedMap<Integer, ReplicaSurvey> copies = remaining(id, replica -> hasEntries(contentOf(replica)));
+        // A replica that is being removed has no vote, but is a copy: it is only retired.
+        SortedMap<Integer, ReplicaSurvey> copies = new TreeMap<>(held(id));
         copies.replaceAll((nodeId, replica) -> contentOf(replica));
+        copies.values().removeIf(copy -> !hasEntries(copy));
         Optional<Map.Entry<Integer, ReplicaSurvey>> latest = best(copies.entrySet().stream(), assigned);
         // A later term normally has all committed records. It lacks some if replicas that had lost them elected a
         // leader.
@@ -274,6 +276,13 @@ public final class RecoveryPlan {
             Stream<Map.Entry<Integer, ReplicaSurvey>> copies, List<Integer> assigned) {
         return copies.max(Map.Entry.<Integer, ReplicaSurvey>comparingByValue(BEST_COPY)
                 .thenComparingInt(copy -> -rank(assigned, copy.getKey())));
+    }
+
+    /** Whether a recovery rather continues with a copy that does not vote than with another replica on the same node. */
+    public static boolean isBetter(ReplicaSurvey copy, ReplicaSurvey replica) {
+        ReplicaSurvey other = contentOf(replica);
+        return hasCommittedBeyond(copy, other)
+                || (BEST_COPY.compare(copy, other) > 0 && !hasCommittedBeyond(other, copy));
     }
 
     /** Whether a quarantined copy has committed records after another's end, which no earlier recovery has given up. */

@@ -12,12 +12,15 @@ import io.raftlog.protocol.v1.RecoverResponse;
 import io.raftlog.protocol.v1.SkipLostRecordsRequest;
 import io.raftlog.protocol.v1.SkipLostRecordsResponse;
 import io.raftlog.tier.Slow;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -135,7 +138,7 @@ class RepairedBatchesTest {
         eventually().untilAsserted(() -> assertThat(nodes.readAll(orders)).isEqualTo(acknowledged));
     }
 
-    /** A recovery does not use a retired copy. Without its checkpoint, nothing shows that its records were committed. */
+    /** A recovery cannot use batches that never were a replica. Nothing shows that they were committed. */
     @Test
     void aRetiredCopyIsKeptIfARecoveryHasGivenUpItsRecords() throws Exception {
         start("0");
@@ -148,6 +151,64 @@ class RepairedBatchesTest {
         }
         nodes.start();
 
+        recover();
+
+        Path kept = nodes.files(1).root().resolve("abandoned").resolve(retired.getFileName());
+        eventually()
+                .untilAsserted(() ->
+                        assertThat(kept.resolve("00000000000000000000.log")).hasBinaryContent(intact));
+    }
+
+    /** As when the two other nodes lose their disks during a rebuild, before the new replica has anything. */
+    @Test
+    void aRecoveryContinuesWithARetiredCopy() throws Exception {
+        start("0");
+        nodes.close();
+        Path replica = nodes.files(2).root().resolve("partitions/" + group);
+        Files.move(replica, replica.resolveSibling(group + ".retired-" + UUID.randomUUID()));
+        Files.createDirectory(replica);
+        for (int nodeId : NODES) {
+            nodes.files(nodeId).loseReplica(group);
+        }
+        nodes.start();
+
+        recover();
+
+        produce(1);
+        eventually().untilAsserted(() -> assertThat(nodes.readAll(orders)).isEqualTo(acknowledged));
+    }
+
+    /** Only a start reads these files, and would quarantine all replicas. */
+    @Test
+    void theScrubRewritesDamagedCheckpointsRaftLogsAndVotes() throws Exception {
+        start("300");
+        nodes.close();
+        nodes.start();
+        awaitHealthy();
+
+        List<Path> damaged;
+        try (Stream<Path> files = Files.walk(folder)) {
+            damaged = files.filter(file -> file.toString().matches(".*/(checkpoint|snapshot|raft\\.entries|vote)"))
+                    .toList();
+        }
+        for (Path file : damaged) {
+            try (var open = new RandomAccessFile(file.toFile(), "rw")) {
+                open.seek(12);
+                open.writeLong(-2);
+            }
+        }
+
+        assertThat(damaged).hasSize(NODES.size() * 6);
+        damaged.forEach(file -> eventually()
+                .alias(file.toString())
+                .until(() -> ByteBuffer.wrap(Files.readAllBytes(file)).getLong(12) != -2));
+        nodes.close();
+        nodes.start();
+        assertThat(NODES).flatMap(nodeId -> nodes.files(nodeId).quarantined()).isEmpty();
+        eventually().untilAsserted(() -> assertThat(nodes.readAll(orders)).isEqualTo(acknowledged));
+    }
+
+    private void recover() {
         var cluster = nodes.client(1).cluster();
         eventually().until(() -> {
             RecoverResponse plan = cluster.recover(RecoverRequest.getDefaultInstance());
@@ -155,11 +216,6 @@ class RepairedBatchesTest {
             return plan.getPartitionsCount() == 1
                     && !cluster.recover(apply.build()).hasError();
         });
-
-        Path kept = nodes.files(1).root().resolve("abandoned").resolve(retired.getFileName());
-        eventually()
-                .untilAsserted(() ->
-                        assertThat(kept.resolve("00000000000000000000.log")).hasBinaryContent(intact));
     }
 
     private boolean isSettled() {

@@ -107,11 +107,13 @@ public final class PartitionLog implements Closeable {
         return Optional.of(log);
     }
 
-    /** Returns the base offset of the first segment of a log that is not open; empty if it has no segment. */
+    /** Returns the base offset of the first segment of a log that is not open, even if that one is lost; empty if it has no segment. */
     public static Optional<Long> startOffsetIn(Disk disk, Path directory) throws IOException {
+        long recorded = new FirstSegment(disk, directory).read().orElse(Long.MAX_VALUE);
         return disk.list(directory).stream()
                 .flatMap(name -> SegmentFiles.baseOfLog(name).or(() -> SegmentFiles.baseOfSwap(name)).stream())
-                .min(Long::compare);
+                .min(Long::compare)
+                .map(present -> Math.min(present, recorded));
     }
 
     public Path directory() {

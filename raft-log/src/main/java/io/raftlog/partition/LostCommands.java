@@ -1,5 +1,7 @@
 package io.raftlog.partition;
 
+import com.google.common.collect.Comparators;
+import io.raftlog.log.IntactBatches;
 import io.raftlog.log.OffsetDeletedException;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.StoredBatches;
@@ -17,6 +19,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -41,6 +44,9 @@ public final class LostCommands {
     /** That many failed elections would hardly change exactly one bit of the term. */
     private static final int UNLIKELY_TERM_JUMP = 64;
 
+    /** More entries than a Raft log has, so that none of a replica's saved ones continues an advanced checkpoint. */
+    private static final long SKIPPED_ENTRIES = 1L << 40;
+
     private LostCommands() {}
 
     /**
@@ -58,15 +64,68 @@ public final class LostCommands {
         } catch (CorruptLogException damaged) {
             LOG.warn("the state of a quarantined replica is rebuilt from its batches: {}", damaged.getMessage());
         }
+        file.write(emptyAt(start.get()), CLUSTER_LEVEL);
+    }
+
+    /**
+     * Advances the checkpoint of a quarantined replica past the last batch whose command cannot be rebuilt: one that is damaged, or a
+     * transaction marker that compaction has emptied. The replica keeps all its records and forgets its producers. Reads all batches
+     * after the checkpoint, which must not be damaged.
+     *
+     * @return false if there is no such batch
+     */
+    public static boolean skipUnrebuildable(Disk disk, Path directory) throws IOException {
+        var file = new CheckpointFile(disk, directory);
+        PartitionCheckpoint before = file.read().orElseGet(() -> emptyAt(0));
+        List<EpochStart> epochs = new ArrayList<>(before.epochs());
+        long end = before.nextOffset();
+        for (long offset = end, from = -1; offset > from; ) {
+            from = offset;
+            for (RecordBatch batch : RecordBatches.in(
+                    IntactBatches.read(disk, directory, from, Long.MAX_VALUE).batches())) {
+                if (batch.baseOffset() != offset || isEmptiedMarker(batch)) {
+                    end = batch.nextOffset();
+                }
+                if (epochs.isEmpty() || epochs.get(epochs.size() - 1).epoch() != batch.leaderEpoch()) {
+                    epochs.add(new EpochStart(batch.leaderEpoch(), offset));
+                }
+                offset = batch.nextOffset();
+            }
+        }
+        long nextOffset = end;
+        if (nextOffset == before.nextOffset()) {
+            return false;
+        }
+        epochs.removeIf(epoch -> epoch.startOffset() >= nextOffset);
+        // No CRC covers an epoch. If one is out of order, it is unknown which is wrong, and none is kept.
+        boolean ordered = Comparators.isInOrder(epochs, Comparator.comparingInt(EpochStart::epoch));
+        long term = Math.max(
+                before.applied().term(), ordered ? epochs.get(epochs.size() - 1).epoch() : 1);
+        file.write(
+                new PartitionCheckpoint(
+                        new EntryPosition(term, before.applied().index() + SKIPPED_ENTRIES),
+                        nextOffset,
+                        before.logStartOffset(),
+                        ordered ? epochs : List.of(),
+                        new ProducerTable(),
+                        before.queues()),
+                CLUSTER_LEVEL);
+        return true;
+    }
+
+    private static PartitionCheckpoint emptyAt(long offset) {
         // The first entry of a Raft log is a configuration, and so changes no state.
-        var empty = new PartitionCheckpoint(
+        return new PartitionCheckpoint(
                 new EntryPosition(1, 0),
-                start.get(),
-                start.get(),
+                offset,
+                offset,
                 List.of(),
                 new ProducerTable(),
                 StoredQueues.getDefaultInstance());
-        file.write(empty, CLUSTER_LEVEL);
+    }
+
+    private static boolean isEmptiedMarker(RecordBatch batch) {
+        return batch.isControl() && TransactionMarker.in(batch).isEmpty();
     }
 
     /** See {@link io.raftlog.raft.ReplicaFiles#commandsFrom}. */
@@ -135,7 +194,7 @@ public final class LostCommands {
 
     private static BatchMeta describe(RecordBatch batch) {
         Optional<TransactionMarker> marker = TransactionMarker.in(batch);
-        if (batch.isControl() && marker.isEmpty()) {
+        if (isEmptiedMarker(batch)) {
             throw new CorruptBatchException("compaction has removed the marker at offset " + batch.baseOffset());
         }
         BatchMeta meta = BatchMeta.of(batch);

@@ -136,7 +136,8 @@ public final class PartitionReplica implements LocalPartition {
         return open(id, directory, settings, executor, new LocalDisk());
     }
 
-    static PartitionReplica open(PartitionId id, Path directory, Settings settings, Executor executor, Disk disk)
+    /** Like {@link #open(PartitionId, Path, Settings, Executor)}, on the given disk. */
+    public static PartitionReplica open(PartitionId id, Path directory, Settings settings, Executor executor, Disk disk)
             throws IOException {
         return open(id, directory, settings, executor, disk, null);
     }

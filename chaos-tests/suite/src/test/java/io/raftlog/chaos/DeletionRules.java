@@ -40,6 +40,7 @@ class DeletionRules {
             "a replica's directory is retired, and deleted after its leader is verified",
             List.of(
                     "Retirement.retire",
+                    "Retirement.reinstate",
                     "DataDirectory.abandon",
                     "DataDirectory.discard",
                     "DataDirectory.emptyTrash",

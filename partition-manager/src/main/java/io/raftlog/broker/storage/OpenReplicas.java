@@ -1,10 +1,13 @@
 package io.raftlog.broker.storage;
 
+import com.google.common.collect.ListMultimap;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.LogMaintainer;
 import io.raftlog.partition.LostCommands;
 import io.raftlog.partition.PartitionReplica;
+import io.raftlog.partition.RetiredCopy;
+import io.raftlog.partition.seed.Retirement;
 import io.raftlog.partition.seed.SeedOffer;
 import io.raftlog.partition.seed.SeedOffers;
 import io.raftlog.partition.seed.SeedUnavailableException;
@@ -68,6 +71,31 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
     /** See {@link LostCommands#replaceLostCheckpoint}. The replica must be quarantined. The lock only orders the writes. */
     public synchronized void replaceLostCheckpoint(PartitionId id) throws IOException {
         LostCommands.replaceLostCheckpoint(directory.disk(), directory.partition(id));
+    }
+
+    /** See {@link LostCommands#skipUnrebuildable}. The replica must be quarantined. */
+    public synchronized void skipUnrebuildable(PartitionId id) throws IOException {
+        if (directory.disk().isDirectory(directory.partition(id))) {
+            LostCommands.skipUnrebuildable(directory.disk(), directory.partition(id));
+        }
+    }
+
+    /** Lists the retired copies of all partitions. */
+    public ListMultimap<PartitionId, RetiredCopy> retired() throws IOException {
+        return directory.retired();
+    }
+
+    /** Opens a retired copy for reading, with a new checkpoint if its own is lost. The caller must close the state machine. */
+    public ReplicatedStateMachine open(PartitionId id, RetiredCopy copy) throws IOException {
+        LostCommands.replaceLostCheckpoint(copy.disk(), copy.directory());
+        return PartitionReplica.open(id, copy.directory(), settings, executor, copy.disk())
+                .machine();
+    }
+
+    /** Retires the files of a replica whose group is removed, and puts a retired copy in their place. */
+    public void replace(PartitionId id, RetiredCopy copy) throws IOException {
+        directory.discard(id);
+        Retirement.reinstate(directory.disk(), copy.directory(), directory.partition(id));
     }
 
     /** Makes all replicas opened so far available to requests, except those of the given Raft groups. */

@@ -47,6 +47,18 @@ public final class Retirement {
         return end < 0 ? Optional.empty() : Optional.of(name.substring(0, end));
     }
 
+    /** Whether a retired directory was a whole replica, and not only the batches of {@link #keep}. */
+    public static boolean isReplica(Path retired) {
+        String name = retired.getFileName().toString();
+        return name.indexOf('-', name.indexOf(INFIX) + INFIX.length()) > 0;
+    }
+
+    /** Durably makes a retired directory the replica's again, which must not exist. */
+    public static void reinstate(Disk disk, Path retired, Path replica) throws IOException {
+        disk.rename(retired, replica);
+        disk.syncDirectory(Objects.requireNonNull(replica.getParent()));
+    }
+
     private static boolean hasBatches(Disk disk, Path directory) throws IOException {
         for (String name : disk.list(directory)) {
             if (name.endsWith(".log") || name.endsWith(".log.swap")) {

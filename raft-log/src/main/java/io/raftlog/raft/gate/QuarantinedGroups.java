@@ -22,6 +22,7 @@ import java.util.UUID;
  * <pre>
  * raft/UUID/               a group's Raft log
  * raft/quarantined/UUID/   one that must not be opened, with quarantine.reason
+ *   journal/               links to the journal's files, if its records could not be replayed
  * </pre>
  *
  * <p>Confined to one thread at a time.
@@ -86,6 +87,19 @@ final class QuarantinedGroups {
         disk.syncDirectory(raftDirectory);
     }
 
+    /** Durably links the journal's files into a group's Raft log, so that they outlive the start. Must precede {@link #add}. */
+    void keepJournal(UUID groupId) throws IOException {
+        Path journals = StartGate.journalsIn(raftDirectory);
+        Path kept = StartGate.journalsIn(raftDirectory.resolve(groupId.toString()));
+        disk.createDirectories(kept);
+        for (String name : disk.list(journals)) {
+            if (!Files.exists(kept.resolve(name))) {
+                Files.createLink(kept.resolve(name), journals.resolve(name));
+            }
+        }
+        disk.syncDirectory(kept);
+    }
+
     /** The directory of a quarantined group's Raft log. */
     Path log(UUID groupId) {
         return quarantineDirectory.resolve(groupId.toString());
@@ -93,6 +107,7 @@ final class QuarantinedGroups {
 
     /** Durably ends the quarantine of a group. It lasts until the Raft log has moved back. */
     void release(UUID groupId) throws IOException {
+        FileTree.delete(StartGate.journalsIn(log(groupId)));
         disk.delete(log(groupId).resolve(REASON));
         disk.syncDirectory(log(groupId));
         disk.rename(log(groupId), raftDirectory.resolve(groupId.toString()));

@@ -39,7 +39,12 @@ record SalvagedLog(SavedLog log, QuarantinedCopy copy) {
      */
     static Optional<SalvagedLog> read(Disk disk, Path directory, ReplicaFiles files, EntryPosition checkpoint)
             throws IOException {
-        SavedLog saved = savedIn(disk, directory);
+        return of(disk, savedIn(disk, directory).orElseGet(SavedLog::empty), files, checkpoint);
+    }
+
+    /** Like {@link #read}, with a log that is read already. */
+    static Optional<SalvagedLog> of(Disk disk, SavedLog saved, ReplicaFiles files, EntryPosition checkpoint)
+            throws IOException {
         long startIndex = checkpoint.index() + 1;
         long committedIndex = DurableMark.read(disk, files.directory()) instanceof DurableMarkContent.At mark
                 ? mark.entry().index()
@@ -78,13 +83,12 @@ record SalvagedLog(SavedLog log, QuarantinedCopy copy) {
                 : Optional.of(new SalvagedLog(SavedLog.empty().with(startIndex, entries), copy));
     }
 
-    private static SavedLog savedIn(Disk disk, Path directory) throws IOException {
+    /** Returns empty if the directory or its saved log is missing or damaged. */
+    static Optional<SavedLog> savedIn(Disk disk, Path directory) throws IOException {
         try {
-            return disk.isDirectory(directory)
-                    ? SavedLog.read(disk, directory).orElseGet(SavedLog::empty)
-                    : SavedLog.empty();
+            return disk.isDirectory(directory) ? SavedLog.read(disk, directory) : Optional.empty();
         } catch (CorruptLogException damaged) {
-            return SavedLog.empty();
+            return Optional.empty();
         }
     }
 

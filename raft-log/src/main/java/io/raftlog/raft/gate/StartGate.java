@@ -52,6 +52,9 @@ public final class StartGate implements AutoCloseable {
     private final JournalRecovery journal;
     private final Map<UUID, String> quarantined;
 
+    /** Whether the journal still has the records of the last process. */
+    private boolean recovering;
+
     private StartGate(Disk disk, Path raftDirectory, Consumer<IOException> markFailed) throws IOException {
         this.disk = disk;
         this.raftDirectory = raftDirectory;
@@ -60,7 +63,8 @@ public final class StartGate implements AutoCloseable {
         this.cleanShutdown = new CleanShutdown(disk, raftDirectory);
         this.cleanlyStopped = cleanShutdown.readAndDelete();
         this.journal = new JournalRecovery(disk, journalsIn(raftDirectory));
-        if (!disk.list(journalsIn(raftDirectory)).isEmpty()) {
+        this.recovering = !disk.list(journalsIn(raftDirectory)).isEmpty();
+        if (recovering) {
             journal.read(savedSequences());
         }
         this.marks = new DurableMarkWriter(markFailed);
@@ -100,6 +104,7 @@ public final class StartGate implements AutoCloseable {
     /** Empties the journals. Every {@link #present} group must have been checked, and none may be open yet. */
     public void finishRecovery() throws IOException {
         journal.finish();
+        recovering = false;
     }
 
     /** Returns the groups that have a Raft log on this node, excluding quarantined groups. */
@@ -145,13 +150,14 @@ public final class StartGate implements AutoCloseable {
         Path markDirectory = own.directory();
         disk.createDirectories(markDirectory);
         DurableMarkContent marked = DurableMark.read(disk, markDirectory);
-        long committed = marked instanceof DurableMarkContent.At at ? at.entry().index() : Long.MAX_VALUE;
         RaftLogScan scan =
-                RaftLogScan.of(disk, log(groupId), journal, own, restored.last().index(), committed);
+                RaftLogScan.of(disk, log(groupId), journal, own, restored.last().index(), committedIn(marked));
         Optional<EntryPosition> stopped = Optional.ofNullable(cleanlyStopped.remove(groupId));
         GateVerdict verdict = GateDecision.decide(scan, new LogLowerBounds(marked, restored, stopped, history));
         if (!(verdict instanceof GateVerdict.Open open)) {
-            if (scan.saved()
+            if (scan.saved().isEmpty()) {
+                keepJournal(groupId);
+            } else if (scan.saved()
                     .filter(saved -> saved.endIndex() < scan.log().endIndex())
                     .isPresent()) {
                 // The journal is about to be emptied, and a recovery from a lost majority may need its entries.
@@ -173,6 +179,48 @@ public final class StartGate implements AutoCloseable {
         DurableMark mark = DurableMark.open(disk, markDirectory);
         marks.register(mark);
         return Optional.of(mark);
+    }
+
+    private static long committedIn(DurableMarkContent mark) {
+        return mark instanceof DurableMarkContent.At at ? at.entry().index() : Long.MAX_VALUE;
+    }
+
+    /**
+     * Keeps the journal for a group that is about to be quarantined without a replay. After a power cut it has the only copy of the
+     * group's last entries on this node. Does nothing after {@link #finishRecovery}.
+     */
+    public void keepJournal(UUID groupId) throws IOException {
+        if (recovering) {
+            quarantineDirectory.keepJournal(groupId);
+        }
+    }
+
+    /** Whether {@link #keepJournal} was called for a quarantined group. */
+    public boolean hasKeptJournal(UUID groupId) {
+        return disk.isDirectory(journalsIn(quarantineDirectory.log(groupId)));
+    }
+
+    /**
+     * Replays the journal that was kept for a quarantined group, as the start would have. Idempotent.
+     *
+     * @param files see {@link #admit}
+     * @param checkpoint the last entry of the state machine's checkpoint
+     */
+    public void replayKeptJournal(UUID groupId, Optional<ReplicaFiles> files, EntryPosition checkpoint)
+            throws IOException {
+        Path log = quarantineDirectory.log(groupId);
+        ReplicaFiles own = filesOf(groupId, files);
+        DurableMarkContent marked = DurableMark.read(disk, own.directory());
+        Optional<SavedLog> saved = SalvagedLog.savedIn(disk, log);
+        long logId = saved.map(SavedLog::id).orElse(marked instanceof DurableMarkContent.At at ? at.logId() : 0L);
+        var kept = new JournalRecovery(disk, journalsIn(log));
+        kept.read(Map.of(logId, saved.map(SavedLog::sequence).orElse(0L)));
+        SavedLog before = saved.orElseGet(() -> kept.beforeLastRecords(logId));
+        SavedLog replayed = kept.recover(before, own, checkpoint.index(), committedIn(marked))
+                .log();
+        if (replayed.sequence() > before.sequence()) {
+            replayed.write(disk, log);
+        }
     }
 
     private static void logOpening(UUID groupId, RaftLogScan scan, DurableMarkContent mark, GateVerdict.Open verdict) {
@@ -213,6 +261,11 @@ public final class StartGate implements AutoCloseable {
             UUID groupId, Optional<ReplicaFiles> files, EntryPosition checkpoint) throws IOException {
         return SalvagedLog.read(disk, quarantineDirectory.log(groupId), filesOf(groupId, files), checkpoint)
                 .map(SalvagedLog::copy);
+    }
+
+    /** Like {@link #readQuarantined}, for files that belong to no Raft log. May be called by any thread. */
+    public Optional<QuarantinedCopy> readWithoutLog(ReplicaFiles files, EntryPosition checkpoint) throws IOException {
+        return SalvagedLog.of(disk, SavedLog.empty(), files, checkpoint).map(SalvagedLog::copy);
     }
 
     /**

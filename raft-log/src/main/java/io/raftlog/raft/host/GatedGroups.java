@@ -32,8 +32,8 @@ final class GatedGroups implements AutoCloseable {
     private final Function<UUID, ReplicatedStateMachine> machines;
     private final Map<UUID, Admitted> waiting = new ConcurrentHashMap<>();
 
-    /** What the quarantined replicas have. Reading that opens their files, which do not change. Guarded by this. */
-    private final Map<UUID, Optional<QuarantinedCopy>> copies = new HashMap<>();
+    /** What the usable quarantined replicas have. Reading that opens their files, which do not change. Guarded by this. */
+    private final Map<UUID, QuarantinedCopy> copies = new HashMap<>();
 
     /** A state machine that passed the start gate, together with its durable mark. */
     record Admitted(ReplicatedStateMachine machine, DurableMark mark) {}
@@ -77,6 +77,7 @@ final class GatedGroups implements AutoCloseable {
         try {
             machine = machineOf(groupId);
         } catch (CorruptLogException corrupt) {
+            gate.keepJournal(groupId);
             gate.quarantine(groupId, String.valueOf(corrupt.getMessage()));
             return false;
         }
@@ -110,27 +111,39 @@ final class GatedGroups implements AutoCloseable {
         if (gate.hasLog(groupId)) {
             return Optional.empty();
         }
-        Optional<QuarantinedCopy> copy = copies.get(groupId);
-        if (copy == null) {
-            copy = readQuarantined(groupId);
-            copies.put(groupId, copy);
+        if (!copies.containsKey(groupId)) {
+            readQuarantined(groupId).ifPresent(copy -> copies.put(groupId, copy));
         }
-        return copy;
+        return Optional.ofNullable(copies.get(groupId));
     }
 
     private Optional<QuarantinedCopy> readQuarantined(UUID groupId) throws IOException {
-        ReplicatedStateMachine machine;
         try {
-            machine = machineOf(groupId);
+            if (gate.hasKeptJournal(groupId)) {
+                ReplicatedStateMachine replaying = machineOf(groupId);
+                try {
+                    gate.replayKeptJournal(
+                            groupId, replaying.files(), restoredOf(replaying).last());
+                } finally {
+                    replaying.closed();
+                }
+            }
+            ReplicatedStateMachine machine = machineOf(groupId);
+            try {
+                return gate.readQuarantined(
+                        groupId, machine.files(), restoredOf(machine).last());
+            } finally {
+                machine.closed();
+            }
         } catch (CorruptLogException unusable) {
             return Optional.empty();
         }
-        try {
-            return gate.readQuarantined(
-                    groupId, machine.files(), restoredOf(machine).last());
-        } finally {
-            machine.closed();
-        }
+    }
+
+    /** See {@link GroupRecovery#copyIn}. */
+    Optional<QuarantinedCopy> copyIn(ReplicatedStateMachine machine) throws IOException {
+        return gate.readWithoutLog(
+                machine.files().orElseThrow(), restoredOf(machine).last());
     }
 
     /** See {@link StartGate#reinstate}. */

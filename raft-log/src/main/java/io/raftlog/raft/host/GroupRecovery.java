@@ -6,6 +6,7 @@ import io.raftlog.raft.QuarantinedCopy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaPosition;
 import io.raftlog.raft.ReplicaState;
+import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.election.ElectionTrigger;
 import io.raftlog.raft.ratis.Bytes;
 import io.raftlog.raft.transport.PeerIds;
@@ -69,6 +70,14 @@ public final class GroupRecovery {
      */
     public Optional<QuarantinedCopy> quarantinedCopy(UUID groupId) throws IOException {
         return gate.quarantinedCopy(groupId);
+    }
+
+    /**
+     * Returns what a {@link #takeOver} would keep of a state machine's files if they were a replica without a Raft log; empty if that is
+     * nothing. The state machine belongs to no group, and the caller closes it.
+     */
+    public Optional<QuarantinedCopy> copyIn(ReplicatedStateMachine machine) throws IOException {
+        return gate.copyIn(machine);
     }
 
     /**

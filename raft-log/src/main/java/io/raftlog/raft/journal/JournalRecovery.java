@@ -143,6 +143,29 @@ public final class JournalRecovery {
     }
 
     /**
+     * Returns an empty log that can stand in for a lost saved log: the last records without a gap continue it. Earlier records are of no
+     * use, because a missing one may have truncated their entries.
+     */
+    public SavedLog beforeLastRecords(long logId) {
+        long sequence = 0;
+        long startIndex = Long.MAX_VALUE;
+        long next = -1;
+        for (Found found : records.getOrDefault(logId, Collections.emptyNavigableMap())
+                .descendingMap()
+                .values()) {
+            if (next >= 0 && found.header().sequence() != next - 1) {
+                break;
+            }
+            next = found.header().sequence();
+            if (found.entry().getIndex() < startIndex) {
+                sequence = next - 1;
+                startIndex = found.entry().getIndex();
+            }
+        }
+        return new SavedLog(logId, sequence, next < 0 ? 0 : startIndex, List.of(), Optional.empty());
+    }
+
+    /**
      * Replays a log's records, and checks each entry after the checkpoint against its data. Data that the state machine's
      * files lack is restored from the journal, durably. The caller must save the result if it differs from
      * {@code saved}.

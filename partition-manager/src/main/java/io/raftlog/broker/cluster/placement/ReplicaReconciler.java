@@ -59,11 +59,18 @@ public final class ReplicaReconciler {
     /** Bounds how long a report holds the apply thread. Applying it causes another pass, which reports the rest. */
     private static final int MAX_BEGUN_PER_REPORT = 500;
 
+    /** Puts the best copy that this node has in the place of a partition's replica, before a takeover. */
+    @FunctionalInterface
+    public interface BestCopies {
+        void use(PartitionId id) throws IOException;
+    }
+
     private final int nodeId;
     private final UUID metadataGroup;
     private final Supplier<MetadataImage> latest;
     private final RaftGroups groups;
     private final LocalReplicas replicas;
+    private final BestCopies bestCopies;
     private final NewReplicas newReplicas;
     private final Consumer<Command> reports;
     private final Predicate<PartitionId> hasLeader;
@@ -107,6 +114,7 @@ public final class ReplicaReconciler {
             Supplier<MetadataImage> latest,
             RaftGroups groups,
             LocalReplicas replicas,
+            BestCopies bestCopies,
             NewReplicas newReplicas,
             Consumer<Command> reports,
             Predicate<PartitionId> hasLeader,
@@ -121,6 +129,7 @@ public final class ReplicaReconciler {
         this.latest = latest;
         this.groups = groups;
         this.replicas = replicas;
+        this.bestCopies = bestCopies;
         this.newReplicas = newReplicas;
     }
 
@@ -379,6 +388,9 @@ public final class ReplicaReconciler {
         }
         onDisk.add(id);
         try {
+            if (step.phase() == Reassignment.Phase.RECOVERING) {
+                bestCopies.use(id);
+            }
             groups.takeOver(id.asUuid(), nodeId, step.term());
             replicas.serve(id);
             succeeded(id, name);

@@ -7,7 +7,6 @@ import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.Generation;
-import io.raftlog.broker.storage.OpenReplicas;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataCodec;
@@ -20,16 +19,12 @@ import io.raftlog.metadata.v1.NodeAt;
 import io.raftlog.metadata.v1.NodeSurvey;
 import io.raftlog.metadata.v1.RecoveryOrder;
 import io.raftlog.metadata.v1.ReplicaOfNode;
-import io.raftlog.metadata.v1.ReplicaSurvey;
 import io.raftlog.metadata.v1.SurveyRequest;
-import io.raftlog.model.PartitionId;
-import io.raftlog.partition.LocalPartition;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.PeerPort;
-import io.raftlog.raft.QuarantinedCopy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicaState;
 import io.raftlog.raft.host.GroupRecovery;
@@ -38,7 +33,6 @@ import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -89,7 +83,7 @@ public final class Survivor implements AutoCloseable {
     private final RaftMember self;
     private final HostedMetadataGroup metadata;
     private final DataDirectory directory;
-    private final OpenReplicas replicas;
+    private final LocalCopies copies;
     private final Generation generation;
     private final GroupRecovery groups;
     private final PeerPort port;
@@ -122,12 +116,12 @@ public final class Survivor implements AutoCloseable {
             RaftMember self,
             HostedMetadataGroup metadata,
             DataDirectory directory,
-            OpenReplicas replicas,
+            LocalCopies copies,
             Generation generation) {
         this.self = self;
         this.metadata = metadata;
         this.directory = directory;
-        this.replicas = replicas;
+        this.copies = copies;
         this.generation = generation;
         this.groups = metadata.host().recovery();
         this.port = metadata.host().peers().port();
@@ -166,32 +160,21 @@ public final class Survivor implements AutoCloseable {
 
         UUID metadataGroup = metadata.groupId();
         Optional<ReplicaState> own = groups.state(metadataGroup);
-        survey.setMetadata(own.map(Survivor::describe).orElseGet(() -> describeNotOpen(metadataGroup)));
+        survey.setMetadata(own.map(LocalCopies::describe).orElseGet(() -> copies.describeNotOpen(metadataGroup)));
         if (own.isPresent()) {
             survey.setImage(replay(own.get().last()));
         } else {
             QuarantinedMetadata.read(metadata.host(), metadataGroup, directory)
-                    .ifPresent(found ->
-                            survey.setImage(found.image()).getMetadataBuilder().setCopy(describe(found.copy())));
+                    .ifPresent(found -> survey.setImage(found.image())
+                            .getMetadataBuilder()
+                            .setCopy(LocalCopies.describe(found.copy())));
         }
 
         if (request.getUnreachableCount() > 0) {
             survey.addAllReached(reached(request, MetadataReplay.imageOf(survey.build())));
         }
 
-        Set<PartitionId> partitions = new HashSet<>(replicas.onDisk());
-        for (UUID group : metadata.host().quarantined().keySet()) {
-            if (!group.equals(metadataGroup)) {
-                partitions.add(PartitionId.fromUuid(group));
-                replicas.replaceLostCheckpoint(PartitionId.fromUuid(group));
-            }
-        }
-        for (PartitionId id : partitions) {
-            ReplicaSurvey.Builder replica = describe(id).setPartition(PartitionIds.toProto(id));
-            groups.quarantinedCopy(id.asUuid()).ifPresent(copy -> replica.setCopy(describe(copy)));
-            survey.addReplicas(replica);
-        }
-        return survey.build();
+        return survey.addAllReplicas(copies.survey()).build();
     }
 
     /**
@@ -211,25 +194,6 @@ public final class Survivor implements AutoCloseable {
             latestReplay = new SoftReference<>(new Replayed(last, image));
         }
         return image;
-    }
-
-    private ReplicaSurvey.Builder describe(PartitionId id) {
-        return groups.state(id.asUuid())
-                .flatMap(state -> replicas.find(id)
-                        .flatMap(LocalPartition::status)
-                        .map(status -> describe(state)
-                                .setHighWatermark(status.highWatermark())
-                                .setEndOffset(status.logEndOffset())))
-                .orElseGet(() -> describeNotOpen(id.asUuid()));
-    }
-
-    /**
-     * Describes a replica that is not open: as closed if it still has its Raft log, and otherwise as quarantined.
-     * Quarantining moves the Raft log away.
-     */
-    private ReplicaSurvey.Builder describeNotOpen(UUID groupId) {
-        boolean mayBeIntact = directory.hasRaftLog(groupId);
-        return ReplicaSurvey.newBuilder().setClosed(mayBeIntact).setQuarantined(!mayBeIntact);
     }
 
     /** Calls the nodes that the coordinator could not reach, and returns those that respond. */
@@ -282,25 +246,6 @@ public final class Survivor implements AutoCloseable {
             throw new IOException("node " + order.getCoordinator() + " does not confirm the order");
         }
         return order;
-    }
-
-    private static ReplicaSurvey.Builder describe(ReplicaState state) {
-        return ReplicaSurvey.newBuilder()
-                .setTerm(state.term())
-                .setLeader(state.leader())
-                .setLastTerm(state.last().term())
-                .setLastIndex(state.last().index())
-                .addAllVoters(state.voters())
-                .addAllPreviousVoters(state.previousVoters());
-    }
-
-    private static ReplicaSurvey.Builder describe(QuarantinedCopy copy) {
-        return ReplicaSurvey.newBuilder()
-                .setQuarantined(true)
-                .setLastTerm(copy.last().term())
-                .setLastIndex(copy.last().index())
-                .setHighWatermark(copy.committedOffset())
-                .setEndOffset(copy.endOffset());
     }
 
     /**

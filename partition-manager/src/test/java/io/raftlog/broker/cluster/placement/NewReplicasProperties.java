@@ -88,6 +88,7 @@ class NewReplicasProperties {
                     metadata::image,
                     groups,
                     new NoFiles(),
+                    id -> {},
                     new NewReplicas(new LocalDisk(), file),
                     reports::add,
                     partition -> true,

@@ -62,6 +62,7 @@ class ReplicaReconcilerTest {
                 metadata::image,
                 groups,
                 files,
+                id -> {},
                 new NewReplicas(new LocalDisk(), folder.resolve("new")),
                 reports::add,
                 partition -> true,
