@@ -468,7 +468,12 @@ record Serving(
                         shared.api(), metadata, topics, config.timing().groups(), configCapacity, node.audit()),
                 new CompactionHandler(metadata, logs::maintainer, logs::compactSoon, clock),
                 new SkipHandler(logs::skip),
-                new MembershipHandler(metadata, consensus.levels(), shared.nodeReports()::planInputs, node.clock()),
+                new MembershipHandler(
+                        metadata,
+                        consensus.levels(),
+                        shared.nodeReports()::planInputs,
+                        shared.nodeReports()::retiredCopies,
+                        node.clock()),
                 new RecoveryHandler(config.clusterId(), recovery.coordinator()::recover),
                 status,
                 consensus.quorum(),

@@ -44,6 +44,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 
 /**
  * Moves replicas, drains and removes nodes, and raises the cluster level. A future completes once this node's copy of
@@ -54,23 +55,30 @@ import java.util.function.Function;
 public final class MembershipHandler {
     private static final Duration MAX_MAINTENANCE = Duration.ofDays(30);
 
+    /** From this cluster level on, every leader verifies its log when a retired copy waits for that. */
+    private static final int VERIFICATION_LEVEL = 2;
+
     private final MetadataAccess metadata;
     private final NodeLevels levels;
     private final Function<MetadataImage, CompletableFuture<PlanInputs>> planInputs;
+    private final IntFunction<CompletableFuture<Integer>> retiredCopies;
     private final InstantSource clock;
 
     /**
      * @param planInputs fetches the silent nodes, the sizes and the free space for a plan
+     * @param retiredCopies fetches how many retired copies a node keeps; 0 if it is silent
      * @param clock the cluster's time
      */
     public MembershipHandler(
             MetadataAccess metadata,
             NodeLevels levels,
             Function<MetadataImage, CompletableFuture<PlanInputs>> planInputs,
+            IntFunction<CompletableFuture<Integer>> retiredCopies,
             InstantSource clock) {
         this.metadata = metadata;
         this.levels = levels;
         this.planInputs = planInputs;
+        this.retiredCopies = retiredCopies;
         this.clock = clock;
     }
 
@@ -167,9 +175,41 @@ public final class MembershipHandler {
         };
         return inputsIf(request.getChange() != ChangeNodeRequest.Change.UNDRAIN
                         && request.getChange() != ChangeNodeRequest.Change.MAINTENANCE)
+                .thenCompose(inputs -> request.getChange() == ChangeNodeRequest.Change.REMOVE
+                        ? requireNoLastCopy(nodeId, inputs).thenApply(none -> inputs)
+                        : CompletableFuture.completedFuture(inputs))
                 .thenCompose(inputs -> change(image -> ifRegistered.apply(image, inputs), request.getDryRun()))
                 .thenApply(moves ->
                         ChangeNodeResponse.newBuilder().addAllMoves(moves).build());
+    }
+
+    /**
+     * Fails while a drained node that responds still has the files of former replicas. They may hold the last intact copy of a batch, and
+     * an operator destroys the disk of a removed node.
+     */
+    private CompletableFuture<Void> requireNoLastCopy(int nodeId, PlanInputs inputs) {
+        return metadata.freshImage().thenCompose(image -> {
+            if (image.level() < VERIFICATION_LEVEL
+                    || image.node(nodeId).isEmpty()
+                    || image.replicasOn(nodeId) > 0
+                    || inputs.silent().contains(nodeId)) {
+                return CompletableFuture.completedFuture(null);
+            }
+            // A replica is retired before its departure is reported, so asking after this image misses none.
+            long departed = image.membership().departed().values().stream()
+                    .filter(nodeIds -> nodeIds.contains(nodeId))
+                    .count();
+            return retiredCopies.apply(nodeId).thenAccept(retired -> {
+                if (departed + retired > 0) {
+                    throw new RequestException(
+                            ErrorCode.CHANGE_IN_PROGRESS,
+                            "node " + nodeId + " keeps the files of " + Math.max(departed, retired)
+                                    + " former replicas until their leaders have verified their own",
+                            "wait for that: raftlog node drain " + nodeId
+                                    + " --wait; or give these files up: raftlog node remove " + nodeId + " --dead");
+                }
+            });
+        });
     }
 
     /**

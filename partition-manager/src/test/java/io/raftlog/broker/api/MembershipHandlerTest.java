@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,6 +32,37 @@ class MembershipHandlerTest {
     @Test
     void aDrainIsQueuedIfNoNodeCanReceiveNow() {
         assertThat(receiversOfADrain(Set.of(3), Map.of(1, 0L))).hasSize(4);
+    }
+
+    @Test
+    void aNodeIsRemovedOnlyOnceItsRetiredCopiesAreDeleted() {
+        node.apply(Commands.raiseLevel(2, Set.of(1, 2, 3)));
+        var remove = ChangeNodeRequest.newBuilder()
+                .setNodeId(2)
+                .setChange(ChangeNodeRequest.Change.REMOVE)
+                .build();
+        node.retiredCopies = 3;
+
+        var refusal = MemoryNode.refusal(changeNode(remove));
+
+        assertThat(refusal.code().retriable()).isTrue();
+        assertThat(refusal.hint()).contains("raftlog node drain 2 --wait");
+        assertThat(node.images.latest().node(2)).isPresent();
+
+        node.retiredCopies = 0;
+        changeNode(remove).join();
+
+        assertThat(node.images.latest().node(2)).isEmpty();
+    }
+
+    /** Each barrier of the request waits for a timer. */
+    private CompletableFuture<?> changeNode(ChangeNodeRequest request) {
+        var response = node.membership().changeNode(request);
+        while (!response.isDone() && node.pendingAlarms() > 0) {
+            node.runTimers();
+        }
+        assertThat(response).isDone();
+        return response;
     }
 
     /** Drains node 2, which has the only replica of four partitions. */

@@ -115,6 +115,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     Optional<Supplier<Throwable>> failure = Optional.empty();
 
     PlanInputs planInputs = PlanInputs.NONE;
+    int retiredCopies;
 
     public volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
@@ -174,6 +175,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 metadata,
                 new NodeLevels(node -> 1),
                 image -> CompletableFuture.completedFuture(planInputs),
+                node -> CompletableFuture.completedFuture(retiredCopies),
                 InstantSource.system());
     }
 

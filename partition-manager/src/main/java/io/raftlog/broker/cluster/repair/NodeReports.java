@@ -4,13 +4,15 @@ import com.google.protobuf.Empty;
 import io.raftlog.broker.cluster.liveness.PeerHealth;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.storage.DiskSpaceGuard;
-import io.raftlog.broker.storage.LocalPartitions;
+import io.raftlog.broker.storage.OpenReplicas;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.plan.PlanInputs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.peer.v1.NodeLoad;
 import io.raftlog.raft.PeerPort;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
@@ -39,7 +41,7 @@ public record NodeReports(
         PeerPort port,
         BooleanSupplier ready,
         DiskSpaceGuard space,
-        LocalPartitions partitions,
+        OpenReplicas partitions,
         Supplier<List<PeerHealth>> peers,
         Executor executor) {
     private static final Logger LOG = LoggerFactory.getLogger(NodeReports.class);
@@ -72,6 +74,11 @@ public record NodeReports(
                                     PlanInputs.NONE.leaders());
                         },
                         executor);
+    }
+
+    /** Asks a node how many retired copies it keeps. Completes with 0 if it does not respond within two seconds. Never fails. */
+    public CompletableFuture<Integer> retiredCopies(int node) {
+        return loadOf(node).thenApply(NodeLoad::getRetiredCopies).exceptionally(silent -> 0);
     }
 
     /** The time since the last heartbeat of each node that this node does not hear, in milliseconds. */
@@ -107,6 +114,11 @@ public record NodeReports(
                 .setReady(ready.getAsBoolean())
                 .setRoomBytes(space.free() - FREE_SPACE_FACTOR * space.needed())
                 .putAllSilenceMs(silenceMs());
+        try {
+            load.setRetiredCopies(partitions.retired().size());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         for (LocalPartition partition : partitions.all()) {
             partition
                     .status()

@@ -8,7 +8,10 @@ import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaMove;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.cluster.HealthView;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -24,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -161,10 +165,30 @@ public final class NodeCommand {
             if (!dryRun) {
                 awaitMoves(placement, "draining node " + node, it -> replicas(it, node));
                 if (wait) {
+                    awaitVerification(placement);
                     say("node " + node + " has no replicas any more; remove it:  raftlog node remove " + node);
                 }
             }
             return ExitCode.OK;
+        }
+
+        /** Waits until the node may be removed: it keeps its former replicas' files until their leaders have verified their own. */
+        private void awaitVerification(Placement placement) throws Exception {
+            long deadline = System.nanoTime() + waitTimeout.toNanos();
+            while (true) {
+                try {
+                    // The client repeats this call until its request timeout.
+                    await(placement.changeNode(node, NodeChange.REMOVE, ChangeMode.DRY_RUN));
+                    return;
+                } catch (ExecutionException e) {
+                    if (!(Futures.cause(e) instanceof RaftlogException refused)
+                            || refused.code() != ErrorCode.CHANGE_IN_PROGRESS
+                            || System.nanoTime() - deadline > 0) {
+                        throw e;
+                    }
+                    say(refused.reason());
+                }
+            }
         }
 
         static long replicas(PlacementDescription placement, int nodeId) {
