@@ -13,6 +13,8 @@ enum Finding {
     /** A reader has passed the offset of a committed record without getting it, or has got it at another offset. */
     LOGS_DIFFER,
     TWO_LEADERS_IN_A_TERM,
+    /** Two Raft logs have different entries with the same index and term, or before such entries. */
+    RAFT_LOGS_DIFFER,
     /** A node has quarantined a replica, although no step has harmed its files. */
     INTACT_REPLICA_QUARANTINED,
     /** A node has halted or was refused, although no step has harmed its files or its disk. */

@@ -108,7 +108,11 @@ final class Histories {
                 .as((damaged, picks) ->
                         new TreeMap<>(damaged.stream().collect(Collectors.toMap(id -> id, id -> picks.get(id - 1)))));
         Arbitrary<List<Step>> damagedFiles = single(Combinators.combine(
-                        nodes, Arbitraries.of(Step.FileKind.class), Arbitraries.of(Step.Harm.class), moments)
+                        nodes,
+                        Arbitraries.of(Step.FileKind.class),
+                        Arbitraries.of(false, false, false, true),
+                        Arbitraries.of(Step.Harm.class),
+                        moments)
                 .as(Step.DamageFiles::new));
         return List.of(
                 single(Combinators.combine(nodes, endings, coin).as(Step.Stop::new)),

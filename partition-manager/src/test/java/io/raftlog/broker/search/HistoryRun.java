@@ -1,6 +1,10 @@
 package io.raftlog.broker.search;
 
+import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.protocol.v1.RecoverResponse;
+import io.raftlog.raft.journal.SavedLog;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -174,7 +178,7 @@ final class HistoryRun {
             boolean resizes = damage.harm() == Step.Harm.DELETE || damage.harm() == Step.Harm.TRUNCATE;
             Step.Moment moment =
                     resizes && damage.moment() != Step.Moment.STOPPED ? Step.Moment.KILLED : damage.moment();
-            damage(damage.nodes(), moment, nodeId -> damageFile(nodeId, damage, moment));
+            damage(damage.nodes(), moment, nodeId -> damageFiles(nodeId, damage, moment));
         } else if (step instanceof Step.Snapshot snapshot) {
             for (int nodeId : machines.ids()) {
                 machines.pass(Duration.ofMillis(nodeId == 1 ? 0 : snapshot.gapMillis()));
@@ -299,7 +303,7 @@ final class HistoryRun {
         return content;
     }
 
-    private void damageFile(int nodeId, Step.DamageFiles damage, Step.Moment moment) throws IOException {
+    private void damageFiles(int nodeId, Step.DamageFiles damage, Step.Moment moment) throws IOException {
         Volume volume = machines.volume(nodeId);
         NavigableMap<Path, byte[]> files = volume.read(Volume.View.WRITTEN_BACK);
         files.entrySet()
@@ -308,8 +312,14 @@ final class HistoryRun {
         if (files.isEmpty()) {
             return;
         }
-        Path file = List.copyOf(files.keySet()).get(random.nextInt(files.size()));
-        int size = Objects.requireNonNull(files.get(file)).length;
+        List<Path> all = List.copyOf(files.keySet());
+        for (Path file : damage.all() ? all : List.of(all.get(random.nextInt(all.size())))) {
+            damageFile(nodeId, file, Objects.requireNonNull(files.get(file)).length, damage.harm(), moment);
+        }
+    }
+
+    private void damageFile(int nodeId, Path file, int size, Step.Harm harm, Step.Moment moment) throws IOException {
+        Volume volume = machines.volume(nodeId);
         int at = random.nextInt(Math.max(1, size));
         detail("node " + nodeId + ": " + file + ", at byte " + at + " of " + size);
         if (file.startsWith("metadata")) {
@@ -317,7 +327,7 @@ final class HistoryRun {
         }
         boolean cached = moment == Step.Moment.BEHIND_CACHE;
         try {
-            switch (damage.harm()) {
+            switch (harm) {
                 case FLIP_BIT -> volume.damage(file, cached, content -> flip(content, at));
                 case ZERO_PAGE ->
                     volume.damage(file, cached, content -> {
@@ -337,6 +347,9 @@ final class HistoryRun {
         machines.replaceVolume(nodeId, Map.of());
         withoutMetadata.add(nodeId);
         clients.avoided().remove(nodeId);
+        if (hasLostMetadata()) {
+            ledger.mayBeFoundedAgain();
+        }
     }
 
     private void restore(Set<Integer> nodes) throws IOException {
@@ -389,6 +402,7 @@ final class HistoryRun {
         } else {
             ledger.mayAbortUnmarked(new Copies(machines));
         }
+        ledger.recovered();
         harmed.addAll(plan.getLostNodesList());
         if (byMistake) {
             clients.avoided().addAll(plan.getLostNodesList());
@@ -399,6 +413,7 @@ final class HistoryRun {
     private void check() throws IOException {
         machines.pass(Duration.ZERO);
         checkCopies();
+        checkRaftLogs();
         clients.statuses().forEach((nodeId, status) -> {
             if (isIntact(nodeId) && status.getQuarantinedCount() > 0) {
                 found(
@@ -406,6 +421,24 @@ final class HistoryRun {
                         "node " + nodeId + ": " + status.getQuarantined(0).getReason());
             }
         });
+    }
+
+    private void checkRaftLogs() throws IOException {
+        var disk = new LocalDisk();
+        for (int nodeId : machines.ids()) {
+            synchronized (machines.diskLock()) {
+                File[] groups =
+                        machines.volume(nodeId).root().resolve("raft").toFile().listFiles(File::isDirectory);
+                for (File group : groups == null ? new File[0] : groups) {
+                    try {
+                        SavedLog.read(disk, group.toPath())
+                                .ifPresent(log -> ledger.saved(nodeId, group.getName(), log));
+                    } catch (CorruptLogException | NoSuchFileException damagedOrRemoved) {
+                        // It has no entries to compare.
+                    }
+                }
+            }
+        }
     }
 
     private Copies checkCopies() throws IOException {

@@ -50,10 +50,34 @@ class KnownHistoriesTest {
             new Step.Transact(History.COMPACTED, true),
             new Step.Transact(History.COMPACTED, false),
             new Step.Pause(1_500),
-            new Step.DamageFiles(Set.of(1), Step.FileKind.TRANSACTION_INDEX, Step.Harm.FLIP_BIT, Step.Moment.STOPPED),
+            new Step.DamageFiles(
+                    Set.of(1), Step.FileKind.TRANSACTION_INDEX, false, Step.Harm.FLIP_BIT, Step.Moment.STOPPED),
             new Step.Pause(700),
             new Step.Read(),
             new Step.Compact());
+
+    /** No command can be rebuilt for the damaged batch, which is in a sealed segment. */
+    private static final History DAMAGED_CHECKPOINT_AND_BATCH = new History(
+            -7,
+            new History.Setup(1, 0, 300),
+            new Step.Write(1, 4, 3_000),
+            new Step.Pause(1_500),
+            new Step.Write(1, 4, 3_000),
+            new Step.Pause(1_500),
+            new Step.DamageRecords(1, Map.of(1, 1), Step.Moment.RUNNING),
+            new Step.DamageFiles(Set.of(1), Step.FileKind.CHECKPOINT, true, Step.Harm.FLIP_BIT, Step.Moment.STOPPED));
+
+    /** The journal has the only durable copy of the last records, and the start cannot replay it. */
+    private static History powerCutWithDamaged(long seed, Step.FileKind kind) {
+        return new History(
+                seed,
+                new History.Setup(1, 0, 30_000),
+                new Step.Write(0, 4, 3_000),
+                new Step.Stop(Set.of(1), Step.Ending.CLEAN_STOP, true),
+                new Step.Write(0, 10, 3_000),
+                new Step.DamageFiles(Set.of(1), kind, true, Step.Harm.FLIP_BIT, Step.Moment.BEHIND_CACHE),
+                new Step.Stop(Set.of(1), Step.Ending.POWER_CUT, true));
+    }
 
     @Example
     void noneBreaksALaw() throws Exception {
@@ -64,8 +88,11 @@ class KnownHistoriesTest {
                         CLONED_MACHINES,
                         SNAPSHOTS_OF_ALL_VOLUMES,
                         DAMAGED_TRANSACTION_INDEX,
+                        DAMAGED_CHECKPOINT_AND_BATCH,
+                        powerCutWithDamaged(-5, Step.FileKind.CHECKPOINT),
+                        powerCutWithDamaged(-6, Step.FileKind.SAVED_LOG),
                         Histories.of(28),
                         Histories.of(35)),
-                3);
+                5);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.search;
 
+import io.raftlog.raft.journal.SavedLog;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -61,6 +62,11 @@ final class Ledger {
     private final Map<String, Integer> leaders = new HashMap<>();
     private final BiConsumer<Finding, String> findings;
     private boolean forked;
+    private boolean recovered;
+    private boolean foundedAgain;
+
+    /** A hash of the command of each Raft entry that was seen, and the term of its predecessor, by group, index and term. */
+    private final Map<String, Long> raftEntries = new HashMap<>();
 
     Ledger(BiConsumer<Finding, String> findings) {
         this.findings = findings;
@@ -195,10 +201,38 @@ final class Ledger {
 
     void elected(String group, long term, int nodeId) {
         Integer other = leaders.putIfAbsent(group + " in term " + term, nodeId);
-        if (!forked && other != null && other != nodeId) {
+        if (!forked && !foundedAgain && other != null && other != nodeId) {
             findings.accept(
                     Finding.TWO_LEADERS_IN_A_TERM,
                     "nodes " + other + " and " + nodeId + " have led " + group + " in term " + term);
+        }
+    }
+
+    /** Notes that all founders may be empty. They then form a new cluster, which begins with term 1. */
+    void mayBeFoundedAgain() {
+        foundedAgain = true;
+    }
+
+    /** Notes a recovery, which may rebuild lost entries at other indexes. */
+    void recovered() {
+        recovered = true;
+    }
+
+    /** Checks log matching (Raft §5.3): an index and a term determine the command, and the term of the entry before. */
+    void saved(int nodeId, String group, SavedLog log) {
+        long termBefore = -1;
+        for (var entry : log.entries()) {
+            String position = group + " at index " + entry.getIndex() + " in term " + entry.getTerm();
+            long command = entry.getStateMachineLogEntry().getLogData().hashCode();
+            boolean matches = raftEntries.computeIfAbsent(position, first -> command) == command;
+            if (termBefore >= 0) {
+                raftEntries.putIfAbsent("before " + position, termBefore);
+                matches &= Long.valueOf(termBefore).equals(raftEntries.get("before " + position));
+            }
+            if (!matches && !forked && !foundedAgain && !recovered) {
+                findings.accept(Finding.RAFT_LOGS_DIFFER, "node " + nodeId + " has another log of " + position);
+            }
+            termBefore = entry.getTerm();
         }
     }
 }

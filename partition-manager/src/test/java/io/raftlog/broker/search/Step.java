@@ -1,6 +1,7 @@
 package io.raftlog.broker.search;
 
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
+import io.raftlog.raft.journal.SavedLog;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -43,8 +44,8 @@ sealed interface Step {
     /** Flips a bit in a record of a partition. The map has each node's record, counted modulo those that the node has. */
     record DamageRecords(int partition, Map<Integer, Integer> records, Moment moment) implements Step {}
 
-    /** Damages one file of this kind on each node. */
-    record DamageFiles(Set<Integer> nodes, FileKind kind, Harm harm, Moment moment) implements Step {}
+    /** Damages one file of this kind on each node, or all of them. */
+    record DamageFiles(Set<Integer> nodes, FileKind kind, boolean all, Harm harm, Moment moment) implements Step {}
 
     /** When a file is damaged. */
     enum Moment {
@@ -66,7 +67,9 @@ sealed interface Step {
         SEGMENT("partitions/.*\\.log"),
         TRANSACTION_INDEX("partitions/.*\\.txnindex"),
         BESIDE_SEGMENTS("partitions/.*(?<!\\.log)"),
-        JOURNAL("raft/journal/.*"),
+        JOURNAL("raft/(.*/)?journal/.*"),
+        CHECKPOINT("partitions/.*/checkpoint"),
+        SAVED_LOG("raft/(?!" + HostedMetadataGroup.groupIdOf(History.CLUSTER_ID) + ").*/" + SavedLog.FILE),
         RAFT("raft/(?!journal/).*"),
         /** The snapshot, the journal and the Raft log of the metadata group. */
         METADATA("metadata/.*|raft/journal/metadata.*|raft/" + HostedMetadataGroup.groupIdOf(History.CLUSTER_ID)
