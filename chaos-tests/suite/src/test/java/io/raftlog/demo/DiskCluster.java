@@ -47,10 +47,12 @@ final class DiskCluster implements AutoCloseable {
 
     /** Creates a loop device for the node's data directory. Must be called before the node's first start. */
     LoopDisk giveDisk(int node, long bytes) {
-        LoopDisk disk = LoopDisk.create(
-                folder.resolve("disk-" + node),
-                nodes.root().resolve("node-" + node).resolve("data"),
-                bytes);
+        return giveDisk(node, folder.resolve("disk-" + node), bytes);
+    }
+
+    LoopDisk giveDisk(int node, Path image, long bytes) {
+        LoopDisk disk =
+                LoopDisk.create(image, nodes.root().resolve("node-" + node).resolve("data"), bytes);
         disks.put(node, disk);
         return disk;
     }
