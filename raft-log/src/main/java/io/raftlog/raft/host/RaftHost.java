@@ -36,6 +36,7 @@ import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -130,6 +131,7 @@ public final class RaftHost implements AutoCloseable {
                                 activity,
                                 paused,
                                 newReplicas,
+                                this::hasFiles,
                                 config.nodes())
                         .asParameters())
                 // Ratis' default startup option would delete existing data.
@@ -214,6 +216,11 @@ public final class RaftHost implements AutoCloseable {
     /** See {@link ProposalRouter#queueUsage}. */
     public Map<String, Supplier<SlotPool.Usage>> proposalQueues() {
         return proposals.queueUsage();
+    }
+
+    private boolean hasFiles(UUID groupId) {
+        return Files.exists(config.directory().resolve(groupId.toString()))
+                || quarantined().containsKey(groupId);
     }
 
     private boolean confirmsVote(RaftGroupId groupId, long term, RaftPeerId votedFor) throws IOException {

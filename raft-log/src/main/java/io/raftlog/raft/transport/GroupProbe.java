@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -14,9 +15,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 final class GroupProbe {
     private static final int GROUP_ID_BYTES = 2 * Long.BYTES;
 
-    /** The response is one byte, an index into this list. */
+    /** The response is one byte, an index into this list. 0.9.0 takes the last for no response. */
     private static final List<RemoteGroupState> STATES =
-            List.of(RemoteGroupState.ABSENT, RemoteGroupState.EMPTY, RemoteGroupState.WRITTEN);
+            List.of(RemoteGroupState.ABSENT, RemoteGroupState.EMPTY, RemoteGroupState.WRITTEN, RemoteGroupState.CLOSED);
 
     private GroupProbe() {}
 
@@ -27,12 +28,16 @@ final class GroupProbe {
                 .flip());
     }
 
-    static ByteString response(RaftServer server, ByteString request) throws IOException {
+    static ByteString response(RaftServer server, Predicate<UUID> hasFiles, ByteString request) throws IOException {
         if (request.size() != GROUP_ID_BYTES) {
             throw new IOException("invalid group id of " + request.size() + " bytes");
         }
         ByteBuffer id = request.asReadOnlyByteBuffer();
-        RemoteGroupState state = at(server, RaftGroupId.valueOf(new UUID(id.getLong(), id.getLong())));
+        var groupId = new UUID(id.getLong(), id.getLong());
+        RemoteGroupState state = at(server, RaftGroupId.valueOf(groupId));
+        if (state == RemoteGroupState.ABSENT && hasFiles.test(groupId)) {
+            state = RemoteGroupState.CLOSED;
+        }
         return ByteString.copyFrom(new byte[] {(byte) STATES.indexOf(state)});
     }
 

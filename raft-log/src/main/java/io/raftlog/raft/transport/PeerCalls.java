@@ -10,10 +10,12 @@ import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -59,6 +61,7 @@ final class PeerCalls implements PeerListener.Handshakes {
     private final PeerMethods methods;
     private final PausedGroups paused;
     private final NewReplicaVotes newReplicas;
+    private final Predicate<UUID> hasFiles;
     private final Executor blockingExecutor;
     /** Orders the appends and snapshot installations of each group. */
     private final GroupCallQueues queues;
@@ -82,7 +85,9 @@ final class PeerCalls implements PeerListener.Handshakes {
             PeerMethods methods,
             PausedGroups paused,
             NewReplicaVotes newReplicas,
+            Predicate<UUID> hasFiles,
             Executor blockingExecutor) {
+        this.hasFiles = hasFiles;
         this.server = server;
         this.admission = admission;
         this.proposals = proposals;
@@ -168,7 +173,8 @@ final class PeerCalls implements PeerListener.Handshakes {
             case CALL -> methods.handleCall(caller, payload);
             // A node probes the others before it has joined, so the caller need not be a member.
             case PROBE ->
-                CompletableFuture.completedFuture(new Frame.Payload.Bytes(GroupProbe.response(server, payload)));
+                CompletableFuture.completedFuture(
+                        new Frame.Payload.Bytes(GroupProbe.response(server, hasFiles, payload)));
             case HEARTBEAT -> CompletableFuture.completedFuture(confirm(caller, payload));
             case IDENTIFY, STREAM, MESSAGE, REPLY, FAILED ->
                 throw new IOException("a " + kind + " frame is not a call");

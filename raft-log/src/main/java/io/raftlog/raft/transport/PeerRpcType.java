@@ -8,6 +8,8 @@ import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.UUID;
+import java.util.function.Predicate;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
@@ -28,6 +30,7 @@ public final class PeerRpcType implements RpcType {
      *     become a candidate or handled a vote request; the leader asks for an election; a heartbeat resets a timer
      * @param timeout time without a reply after which a connection is closed; also the timeout for a vote
      * @param heartbeatInterval the interval between coalesced heartbeats
+     * @param hasFiles whether this node has a replica of a group, even one that is not open
      */
     public record Settings(
             InetSocketAddress bind,
@@ -40,6 +43,7 @@ public final class PeerRpcType implements RpcType {
             GroupActivity activity,
             PausedGroups paused,
             NewReplicaVotes newReplicas,
+            Predicate<UUID> hasFiles,
             ClusterNodes nodes) {
         private static final String KEY = Settings.class.getName();
 

@@ -169,6 +169,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
                 methods,
                 settings.paused(),
                 settings.newReplicas(),
+                settings.hasFiles(),
                 blockingCalls);
     }
 

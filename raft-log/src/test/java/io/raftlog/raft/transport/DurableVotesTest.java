@@ -132,6 +132,7 @@ class DurableVotesTest {
                 new GroupActivity(System::nanoTime),
                 new PausedGroups(),
                 new NewReplicaVotes(),
+                group -> false,
                 FakeServer.CLUSTER);
         return new PeerTransport(new PeerRpcType(), settings, server);
     }

@@ -80,6 +80,7 @@ final class FakeServer {
                 new PeerMethods(new Peers(PeerRoutes.DIRECT, admission), admission),
                 paused,
                 new NewReplicaVotes(),
+                group -> false,
                 executor);
     }
 

@@ -187,6 +187,7 @@ class PeerTransportTest {
                 new GroupActivity(System::nanoTime),
                 new PausedGroups(),
                 new NewReplicaVotes(),
+                group -> false,
                 FakeServer.CLUSTER);
         return new PeerTransport(new PeerRpcType(), settings, server);
     }

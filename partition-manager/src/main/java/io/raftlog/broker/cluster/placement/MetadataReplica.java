@@ -153,7 +153,8 @@ public final class MetadataReplica {
                             other.nodeId());
                     return State.OUTSIDE;
                 }
-                case UNREACHABLE -> silent = Optional.of(other);
+                // Two new replicas would outvote the one that is starting, or that a recovery could use.
+                case UNREACHABLE, CLOSED -> silent = Optional.of(other);
                 case ABSENT, EMPTY -> LOG.debug("node {} has no metadata yet", other.nodeId());
             }
         }
@@ -162,7 +163,7 @@ public final class MetadataReplica {
             if (!awaited.equals(lastAwaited)) {
                 lastAwaited = awaited;
                 LOG.info(
-                        "first start: waiting for node {} at {}",
+                        "first start: waiting for node {} at {} to start, and to open its metadata if it has any",
                         silent.get().nodeId(),
                         silent.get().address());
             }
