@@ -72,9 +72,10 @@ public final class LostCommands {
      * transaction marker that compaction has emptied. The replica keeps all its records and forgets its producers. Reads all batches
      * after the checkpoint, which must not be damaged.
      *
+     * @param usableEnd the end offset that a recovery reaches without this; the batches below it need no rebuilding
      * @return false if there is no such batch
      */
-    public static boolean skipUnrebuildable(Disk disk, Path directory) throws IOException {
+    public static boolean skipUnrebuildable(Disk disk, Path directory, long usableEnd) throws IOException {
         var file = new CheckpointFile(disk, directory);
         PartitionCheckpoint before = file.read().orElseGet(() -> emptyAt(0));
         List<EpochStart> epochs = new ArrayList<>(before.epochs());
@@ -93,7 +94,7 @@ public final class LostCommands {
             }
         }
         long nextOffset = end;
-        if (nextOffset == before.nextOffset()) {
+        if (nextOffset <= Math.max(usableEnd, before.nextOffset())) {
             return false;
         }
         epochs.removeIf(epoch -> epoch.startOffset() >= nextOffset);

@@ -74,9 +74,9 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
     }
 
     /** See {@link LostCommands#skipUnrebuildable}. The replica must be quarantined. */
-    public synchronized void skipUnrebuildable(PartitionId id) throws IOException {
+    public synchronized void skipUnrebuildable(PartitionId id, long usableEnd) throws IOException {
         if (directory.disk().isDirectory(directory.partition(id))) {
-            LostCommands.skipUnrebuildable(directory.disk(), directory.partition(id));
+            LostCommands.skipUnrebuildable(directory.disk(), directory.partition(id), usableEnd);
         }
     }
 

@@ -120,7 +120,7 @@ public final class LocalCopies {
     private Optional<QuarantinedCopy> read(PartitionId id, RetiredCopy files) {
         try {
             Optional<QuarantinedCopy> copy = readAsItIs(id, files);
-            return copy.isEmpty() && LostCommands.skipUnrebuildable(files.disk(), files.directory())
+            return LostCommands.skipUnrebuildable(files.disk(), files.directory(), endOf(copy))
                     ? readAsItIs(id, files)
                     : copy;
         } catch (CorruptLogException unusable) {
@@ -129,6 +129,11 @@ public final class LocalCopies {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** A copy may end at a damaged batch, although intact ones follow. */
+    private static long endOf(Optional<QuarantinedCopy> copy) {
+        return copy.map(QuarantinedCopy::endOffset).orElse(0L);
     }
 
     private Optional<QuarantinedCopy> readAsItIs(PartitionId id, RetiredCopy files) throws IOException {
@@ -144,9 +149,7 @@ public final class LocalCopies {
         if (host.quarantined().containsKey(id.asUuid())) {
             replicas.replaceLostCheckpoint(id);
             try {
-                if (host.recovery().quarantinedCopy(id.asUuid()).isEmpty()) {
-                    replicas.skipUnrebuildable(id);
-                }
+                replicas.skipUnrebuildable(id, endOf(host.recovery().quarantinedCopy(id.asUuid())));
             } catch (CorruptLogException unusable) {
                 LOG.warn("a recovery cannot use the replica of partition {}: {}", id, unusable.getMessage());
             }
