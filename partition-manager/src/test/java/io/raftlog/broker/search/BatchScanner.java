@@ -14,6 +14,7 @@ import org.apache.kafka.common.utils.ByteUtils;
  */
 final class BatchScanner {
     private static final int LENGTH = 8;
+    private static final int EPOCH = 12;
     private static final int MAGIC = 16;
     private static final int CRC = 17;
     private static final int ATTRIBUTES = 21;
@@ -24,7 +25,13 @@ final class BatchScanner {
 
     /** @param values by offset; empty for a transaction marker */
     record Batch(
-            int position, int bytes, long nextOffset, long producerId, boolean marker, Map<Long, ByteBuffer> values) {}
+            int position,
+            int bytes,
+            long nextOffset,
+            int epoch,
+            long producerId,
+            boolean marker,
+            Map<Long, ByteBuffer> values) {}
 
     private BatchScanner() {}
 
@@ -65,6 +72,7 @@ final class BatchScanner {
             values.put(offset, batch.slice(batch.position(), valueBytes));
         }
         long nextOffset = baseOffset + batch.getInt(LAST_OFFSET_DELTA) + 1;
-        return new Batch(position, batch.limit(), nextOffset, batch.getLong(PRODUCER_ID), marker, values);
+        return new Batch(
+                position, batch.limit(), nextOffset, batch.getInt(EPOCH), batch.getLong(PRODUCER_ID), marker, values);
     }
 }

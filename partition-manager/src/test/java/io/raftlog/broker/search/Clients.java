@@ -153,9 +153,11 @@ final class Clients {
     }
 
     private List<Ledger.Entry> entries(int partition, int count, int valueBytes) {
-        return Stream.generate(() -> ledger.add(partition, valueBytes))
+        List<Ledger.Entry> entries = Stream.generate(() -> ledger.add(partition, valueBytes))
                 .limit(count)
                 .toList();
+        entries.forEach(entry -> entry.batch = entries.get(0).id);
+        return entries;
     }
 
     private CompletableFuture<Optional<ProduceResponse>> produce(

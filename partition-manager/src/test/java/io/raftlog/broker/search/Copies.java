@@ -11,7 +11,7 @@ import java.util.Set;
 /** The intact copies of records on all volumes of a cluster at one moment. Immutable. */
 final class Copies {
     /** @param durable whether it outlasts a power cut. Otherwise it is in dirty pages */
-    record Copy(int nodeId, Path file, boolean durable) {
+    record Copy(int nodeId, Path file, boolean durable, int epoch) {
         @Override
         public String toString() {
             return "node " + nodeId + ": " + file;
@@ -37,15 +37,15 @@ final class Copies {
                 for (Volume.View view : Volume.View.values()) {
                     machines.volume(nodeId)
                             .read(view)
-                            .forEach((file, content) ->
-                                    add(new Copy(nodeId, file, view == Volume.View.DURABLE), content));
+                            .forEach((file, content) -> add(nodeId, file, view == Volume.View.DURABLE, content));
                 }
             }
         }
     }
 
-    private void add(Copy copy, byte[] content) {
+    private void add(int nodeId, Path file, boolean durable, byte[] content) {
         for (BatchScanner.Batch batch : BatchScanner.scan(content)) {
+            var copy = new Copy(nodeId, file, durable, batch.epoch());
             if (batch.marker() && copy.isInReplica()) {
                 markers.computeIfAbsent(batch.producerId(), id -> new HashSet<>())
                         .add(copy.nodeId());

@@ -322,7 +322,7 @@ final class HistoryRun {
         Volume volume = machines.volume(nodeId);
         int at = random.nextInt(Math.max(1, size));
         detail("node " + nodeId + ": " + file + ", at byte " + at + " of " + size);
-        if (file.startsWith("metadata")) {
+        if (file.startsWith("metadata") && !file.endsWith("durable.mark")) {
             withoutMetadata.add(nodeId);
         }
         boolean cached = moment == Step.Moment.BEHIND_CACHE;
@@ -366,6 +366,7 @@ final class HistoryRun {
         ledger.mayForget(
                 new Copies(machines),
                 holders -> holders.size() > history.setup().founders() / 2);
+        ledger.mayTruncateLastBatches();
     }
 
     private void runClones(Set<Integer> nodes) throws IOException {
@@ -531,7 +532,8 @@ final class HistoryRun {
             if (failures.getOrDefault(nodeId, 0) >= MAX_FAILURES) {
                 note("the operator gives node " + nodeId + " an empty volume");
                 failures.remove(nodeId);
-                boolean lostBefore = hasLostMetadata();
+                // An operator who has declared a node lost has given up what only it has.
+                boolean lostBefore = hasLostMetadata() || clients.avoided().contains(nodeId);
                 List<Ledger.Entry> owed = ledger.owed();
                 damage(Set.of(nodeId), Step.Moment.KILLED, this::wipe);
                 owed.removeAll(ledger.owed());

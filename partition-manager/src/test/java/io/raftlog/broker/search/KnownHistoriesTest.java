@@ -67,6 +67,26 @@ class KnownHistoriesTest {
             new Step.DamageRecords(1, Map.of(1, 1), Step.Moment.RUNNING),
             new Step.DamageFiles(Set.of(1), Step.FileKind.CHECKPOINT, true, Step.Harm.FLIP_BIT, Step.Moment.STOPPED));
 
+    /** The two empty nodes must not found a new cluster beside the one that has everything. */
+    private static final History TWO_WIPED_AND_ONE_QUARANTINED = new History(
+            -8,
+            new History.Setup(3, DAILY, 300),
+            new Step.Write(0, 4, 20),
+            new Step.Pause(1_500),
+            new Step.Stop(THREE, Step.Ending.CLEAN_STOP, false),
+            new Step.DamageFiles(Set.of(2), Step.FileKind.RAFT, true, Step.Harm.TRUNCATE, Step.Moment.STOPPED),
+            new Step.Wipe(new TreeSet<>(Set.of(1, 3))));
+
+    /** Without its Raft log, the damaged batch looks like the start of a torn tail. */
+    private static final History DAMAGED_BATCH_AND_LOST_RAFT_LOG = new History(
+            -9,
+            new History.Setup(1, DAILY, 30_000),
+            new Step.Write(0, 4, 3_000),
+            new Step.Stop(Set.of(1), Step.Ending.KILL, true),
+            new Step.Write(1, 1, 20),
+            new Step.DamageRecords(0, Map.of(1, 0), Step.Moment.RUNNING),
+            new Step.DamageFiles(Set.of(1), Step.FileKind.SAVED_LOG, true, Step.Harm.DELETE, Step.Moment.KILLED));
+
     /** The journal has the only durable copy of the last records, and the start cannot replay it. */
     private static History powerCutWithDamaged(long seed, Step.FileKind kind) {
         return new History(
@@ -89,6 +109,8 @@ class KnownHistoriesTest {
                         SNAPSHOTS_OF_ALL_VOLUMES,
                         DAMAGED_TRANSACTION_INDEX,
                         DAMAGED_CHECKPOINT_AND_BATCH,
+                        TWO_WIPED_AND_ONE_QUARANTINED,
+                        DAMAGED_BATCH_AND_LOST_RAFT_LOG,
                         powerCutWithDamaged(-5, Step.FileKind.CHECKPOINT),
                         powerCutWithDamaged(-6, Step.FileKind.SAVED_LOG),
                         Histories.of(28),

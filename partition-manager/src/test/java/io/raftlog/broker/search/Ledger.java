@@ -4,6 +4,7 @@ import io.raftlog.raft.journal.SavedLog;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -37,8 +38,14 @@ final class Ledger {
         final ByteBuffer value;
         State state = State.UNKNOWN;
         long offset = -1;
+        /** The id of the first entry of its batch. */
+        int batch;
+
         /** The producer id of its transaction; -1 outside one. */
         long transaction = -1;
+
+        /** The leader epochs that damage has given to its copies. The CRC does not cover them. */
+        private final Set<Integer> falseEpochs = new HashSet<>();
 
         private boolean mustKeep = true;
         private boolean mustServe = true;
@@ -115,7 +122,7 @@ final class Ledger {
         List<Entry> destroyed = entries.stream()
                 .filter(entry -> entry.mustKeep)
                 .filter(entry -> {
-                    Set<Copies.Copy> left = after.of(entry.offset, entry.value);
+                    Set<Copies.Copy> left = intact(entry, before, after);
                     // The copies of a record with an unknown offset are unknown too.
                     return entry.offset < 0
                             || (!left.containsAll(before.of(entry.offset, entry.value))
@@ -124,6 +131,20 @@ final class Ledger {
                 .toList();
         writeOff(destroyed);
         return destroyed.stream().filter(entry -> entry.offset >= 0).toList();
+    }
+
+    /** No node can tell a batch with a damaged epoch from one that a later leader has overwritten, so it is no intact copy. */
+    private static Set<Copies.Copy> intact(Entry entry, Copies before, Copies after) {
+        Set<Copies.Copy> left = new HashSet<>(after.of(entry.offset, entry.value));
+        Set<Integer> known = before.of(entry.offset, entry.value).stream()
+                .map(Copies.Copy::epoch)
+                .collect(Collectors.toSet());
+        left.stream()
+                .map(Copies.Copy::epoch)
+                .filter(epoch -> !known.isEmpty() && !known.contains(epoch))
+                .forEach(entry.falseEpochs::add);
+        left.removeIf(copy -> entry.falseEpochs.contains(copy.epoch()));
+        return left;
     }
 
     private static boolean isUsable(Copies.Copy copy, Set<Copies.Copy> all) {
@@ -146,6 +167,19 @@ final class Ledger {
                             .collect(Collectors.toSet()))
                     && (entry.transaction < 0 || remembered.test(copies.markersOf(entry.transaction)));
         }
+    }
+
+    /**
+     * Allows a replica to truncate the last acknowledged batch of a partition, if that need not be served. A follower learns of a
+     * commit only with the next entry, and Raft truncates what it does not know to be committed.
+     */
+    void mayTruncateLastBatches() {
+        Map<Integer, Integer> last = new HashMap<>();
+        committed().forEach(entry -> last.merge(entry.partition, entry.batch, Math::max));
+        committed()
+                .filter(entry ->
+                        !entry.mustServe && Integer.valueOf(entry.batch).equals(last.get(entry.partition)))
+                .forEach(entry -> entry.mustKeep = false);
     }
 
     /** Allows a recovery to abort the transactions whose markers no replica has. */
