@@ -7,7 +7,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A running record handler. See {@link ConsumerBuilder#handle}.
+ * A running record handler. See {@link ConsumerBuilder#handle}. It keeps the JVM alive until it is closed or fails, and logs a failure
+ * as an error.
  *
  * <p>Thread-safe.
  */

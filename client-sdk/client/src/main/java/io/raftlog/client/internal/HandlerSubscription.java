@@ -1,7 +1,6 @@
 package io.raftlog.client.internal;
 
 import io.raftlog.client.Subscription;
-import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.TopicPartition;
 import java.time.Duration;
 import java.util.HashSet;
@@ -44,7 +43,7 @@ final class HandlerSubscription<K, V> implements Subscription {
             work.stop();
             consumer.wakeup();
         });
-        DaemonThreads.start(work.name(), this::read);
+        SubscriptionThread.start(work.name(), this::read, cause, stopped);
         return this;
     }
 
@@ -66,13 +65,6 @@ final class HandlerSubscription<K, V> implements Subscription {
             LOG.warn("closing a subscription failed", e);
         } finally {
             open.remove(this);
-            cause.whenComplete((nothing, thrown) -> {
-                if (thrown == null) {
-                    stopped.complete(null);
-                } else {
-                    stopped.completeExceptionally(thrown);
-                }
-            });
         }
     }
 

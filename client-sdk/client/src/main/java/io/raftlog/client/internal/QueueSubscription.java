@@ -95,7 +95,7 @@ final class QueueSubscription<K, V> implements Subscription, QueueFetcher.Listen
     QueueSubscription<K, V> begin() {
         open.add(this);
         cause.whenComplete((nothing, thrown) -> events.add(() -> {}));
-        DaemonThreads.start("raftlog-queue-" + settings.queue(), this::run);
+        SubscriptionThread.start("raftlog-queue-" + settings.queue(), this::run, cause, stopped);
         return this;
     }
 
@@ -116,19 +116,12 @@ final class QueueSubscription<K, V> implements Subscription, QueueFetcher.Listen
         } finally {
             workers.shutdown();
             open.remove(this);
-            cause.whenComplete((nothing, thrown) -> {
-                if (thrown == null) {
-                    stopped.complete(null);
-                } else {
-                    stopped.completeExceptionally(thrown);
-                }
-            });
         }
     }
 
     private void tick(long nowNanos) {
         membership.tick(nowNanos);
-        jobs.tick(nowNanos);
+        jobs.tick(nowNanos, cause.isDone());
         boolean idle = jobs.isEmpty();
         hasLastDelivery &= !idle;
         if (!pauses.isPaused(idle, nowNanos) && !hasLastDelivery && !cause.isDone()) {
@@ -184,7 +177,11 @@ final class QueueSubscription<K, V> implements Subscription, QueueFetcher.Listen
 
     private void failed(Job job, ConsumerRecord<K, V> record, int retries, Exception why) throws Exception {
         List<Duration> delays = settings.handling().retryDelays();
-        if (retries < delays.size()) {
+        if (job.isLost()) {
+            // The interrupt is no failure of the job, and another worker decides about it.
+            finish(job, AcknowledgeRecordsRequest.Type.TYPE_RELEASE, Duration.ZERO);
+        } else if (retries < delays.size()) {
+
             // Only a release with a delay is exempt from the queue's delivery limit.
             finish(
                     job,

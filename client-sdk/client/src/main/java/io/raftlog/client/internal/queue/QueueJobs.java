@@ -6,6 +6,7 @@ import io.raftlog.client.internal.queue.QueueFetcher.Delivery;
 import io.raftlog.client.internal.routing.CallFailedException;
 import io.raftlog.client.internal.routing.ClientWire;
 import io.raftlog.client.internal.routing.ClusterRouter;
+import io.raftlog.client.internal.routing.Failure;
 import io.raftlog.common.ThrottledLog;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
@@ -46,7 +47,11 @@ public final class QueueJobs {
         private AcknowledgeRecordsRequest.Type outcome = AcknowledgeRecordsRequest.Type.TYPE_RENEW;
 
         private Duration delay = Duration.ZERO;
-        private boolean overdue;
+        /** Whether the handler still runs, although the worker no longer holds the record. */
+        private boolean abandoned;
+
+        /** Whether the leader has refused to renew the lock, so that the job's outcome no longer counts. */
+        private volatile boolean lost;
 
         /** The handler's thread while it runs. Guarded by this. */
         private @Nullable Thread thread;
@@ -57,11 +62,18 @@ public final class QueueJobs {
             this.renewedNanos = nowNanos;
         }
 
-        /** Runs the handler on the calling thread, which is interrupted if it exceeds the progress timeout. */
+        /** Whether another worker may have the record by now. */
+        public boolean isLost() {
+            return lost;
+        }
+
+        /** Runs the handler on the calling thread, which is interrupted after the progress timeout, or if the lock is lost. */
         public <K, V> void runInterruptibly(RecordHandler<K, V> handler, ConsumerRecord<K, V> record) throws Exception {
             attach(Thread.currentThread());
             try {
-                handler.handle(record);
+                if (!lost) {
+                    handler.handle(record);
+                }
             } finally {
                 attach(null);
                 var unused = Thread.interrupted();
@@ -99,8 +111,10 @@ public final class QueueJobs {
     private long renewalNanos;
     private int running;
 
-    /** The running handlers that have exceeded the progress timeout. Each takes a thread, but holds no record. */
-    private int overdue;
+    /** The running handlers that have exceeded the progress timeout or lost their lock. Each takes a thread, but holds no record. */
+    private int abandoned;
+
+    private boolean closing;
 
     /** @param onAccepted receives each record whose acceptance is on disk on a majority */
     public QueueJobs(ClusterRouter router, Executor loop, WorkerSettings settings, Consumer<Delivery> onAccepted) {
@@ -117,10 +131,10 @@ public final class QueueJobs {
 
     /** Whether the worker holds no record. */
     public boolean isEmpty() {
-        return jobs.isEmpty() && running == overdue;
+        return jobs.isEmpty() && running == abandoned;
     }
 
-    /** Returns the job to run. It is empty if the worker has that job already, and a new leader has delivered it again. */
+    /** Returns the job to run. It is empty if the worker has that job already, whose lock had expired. */
     public Optional<Job> add(Delivery delivery, Duration lock, long nowNanos) {
         renewalNanos = lock.toNanos() / RENEWALS_PER_LOCK;
         var job = new Job(delivery, nowNanos);
@@ -140,14 +154,19 @@ public final class QueueJobs {
         job.outcome = outcome;
         job.delay = delay;
         running--;
-        if (job.overdue) {
-            overdue--;
+        abandoned -= job.abandoned ? 1 : 0;
+        if (job.abandoned && !job.lost) {
             jobs.putIfAbsent(job.key(), job);
         }
     }
 
-    /** Sends the acknowledgements and the renewals that are due. */
-    public void tick(long nowNanos) {
+    /**
+     * Sends the acknowledgements and the renewals that are due.
+     *
+     * @param isClosing whether an acknowledgement is given up after one request timeout
+     */
+    public void tick(long nowNanos, boolean isClosing) {
+        closing = isClosing;
         jobs.values().removeIf(job -> abandonIfOverdue(job, nowNanos));
         Map<PartitionId, List<Sent>> due = new HashMap<>();
         for (Job job : jobs.values()) {
@@ -174,10 +193,14 @@ public final class QueueJobs {
                 job.delivery.record().offset(),
                 settings.queue(),
                 settings.progressTimeout());
-        job.overdue = true;
-        overdue++;
-        job.interrupt();
+        abandon(job);
         return true;
+    }
+
+    private void abandon(Job job) {
+        job.abandoned = true;
+        abandoned++;
+        job.interrupt();
     }
 
     private void send(PartitionId partition, List<Sent> entries) {
@@ -200,36 +223,54 @@ public final class QueueJobs {
                         (refused, thrown) -> {
                             inFlight.remove(partition);
                             for (int i = 0; i < entries.size(); i++) {
-                                settle(
-                                        entries.get(i),
-                                        thrown != null
-                                                ? CallFailedException.failureOf(thrown)
-                                                        .toString()
-                                                : refused.contains(i)
-                                                        ? "its lock has expired, or its leader has changed"
-                                                        : "");
+                                if (thrown != null) {
+                                    failed(entries.get(i), CallFailedException.failureOf(thrown));
+                                } else if (refused.contains(i)) {
+                                    refused(entries.get(i));
+                                } else {
+                                    confirmed(entries.get(i));
+                                }
                             }
                         },
                         loop);
     }
 
-    /** @param problem why the entry is not confirmed; empty if it is */
-    private void settle(Sent sent, String problem) {
-        Job job = sent.job();
-        boolean wasDeliveredAgain = job.delivery.count() != sent.delivery().count();
-        if (sent.type() == AcknowledgeRecordsRequest.Type.TYPE_RENEW || (wasDeliveredAgain && !problem.isEmpty())) {
-            return;
+    private void confirmed(Sent sent) {
+        if (sent.type() != AcknowledgeRecordsRequest.Type.TYPE_RENEW) {
+            jobs.remove(sent.job().key(), sent.job());
         }
-        jobs.remove(job.key(), job);
-        if (!problem.isEmpty()) {
-            Delivery delivery = sent.delivery();
-            warnings.log(
-                    "acknowledgement",
-                    delivery.partition().toString(),
-                    () -> "queue " + settings.queue() + " may deliver " + delivery.partition() + "@"
-                            + delivery.record().offset() + " again: " + problem);
-        } else if (sent.type() == AcknowledgeRecordsRequest.Type.TYPE_ACCEPT) {
+        if (sent.type() == AcknowledgeRecordsRequest.Type.TYPE_ACCEPT) {
             onAccepted.accept(sent.delivery());
         }
+    }
+
+    private void refused(Sent sent) {
+        Job job = sent.job();
+        boolean wasDeliveredAgain = job.delivery.count() != sent.delivery().count();
+        if (wasDeliveredAgain || !jobs.remove(job.key(), job)) {
+            return;
+        }
+        warn(sent, job.isRunning() ? "its lock has expired, so its handler is interrupted" : "its lock has expired");
+        if (job.isRunning()) {
+            job.lost = true;
+            abandon(job);
+        }
+    }
+
+    /** The entry is sent again, because a partition without a leader keeps its records for their workers. */
+    private void failed(Sent sent, Failure failure) {
+        warn(sent, failure.toString());
+        if (sent.type() != AcknowledgeRecordsRequest.Type.TYPE_RENEW && (closing || QueueMembership.isFinal(failure))) {
+            jobs.remove(sent.job().key(), sent.job());
+        }
+    }
+
+    private void warn(Sent sent, String problem) {
+        Delivery delivery = sent.delivery();
+        warnings.log(
+                "acknowledgement",
+                delivery.partition().toString(),
+                () -> "queue " + settings.queue() + " may deliver " + delivery.partition() + "@"
+                        + delivery.record().offset() + " again: " + problem);
     }
 }
