@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -126,11 +127,15 @@ class HandlerTest extends BillingGroup {
     }
 
     @Test
-    void aDeadLetterHasItsOriginAndTheReason() {
+    void aDeadLetterHasItsOriginAndTheReasonAndTheTimeOfItsFailure() {
+        var failedTimestamp = new AtomicLong();
+        var failedAtMs = new AtomicLong();
         produce(0, "k", "v1", "bad", "v2");
         try (Subscription running = member().handle(
                         record -> {
                             if ("bad".equals(record.value())) {
+                                failedTimestamp.set(record.timestamp());
+                                failedAtMs.set(System.currentTimeMillis());
                                 throw new IllegalStateException("no such customer");
                             }
                             handled.add(String.valueOf(record.value()));
@@ -148,12 +153,14 @@ class HandlerTest extends BillingGroup {
                     dead.poll(TIMEOUT).iterator().next();
             assertThat(letter.key()).isEqualTo("k");
             assertThat(letter.value()).isEqualTo("bad");
+            assertThat(letter.timestamp()).isGreaterThanOrEqualTo(failedAtMs.get());
             letter.headers().forEach(header -> headers.put(header.key(), header.valueAsString()));
         }
         assertThat(headers)
                 .containsEntry(DeadLetter.TOPIC, "orders")
                 .containsEntry(DeadLetter.PARTITION, "0")
                 .containsEntry(DeadLetter.OFFSET, "1")
+                .containsEntry(DeadLetter.TIMESTAMP, String.valueOf(failedTimestamp.get()))
                 .containsEntry(DeadLetter.GROUP, "billing")
                 .containsEntry(DeadLetter.ATTEMPTS, "2")
                 .containsEntry(DeadLetter.REASON, "java.lang.IllegalStateException: no such customer");

@@ -11,7 +11,6 @@ import io.raftlog.client.error.RaftlogException;
 import io.raftlog.client.internal.routing.ClusterRouter;
 import io.raftlog.client.internal.routing.Failures;
 import io.raftlog.model.Acl.Operation;
-import io.raftlog.record.RecordBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -74,12 +73,12 @@ final class DeadLetters<K, V> implements HandlerProcessing.Results<K, V>, AutoCl
         headers.add(Header.of(DeadLetter.TOPIC, record.topic()));
         headers.add(Header.of(DeadLetter.PARTITION, Integer.toString(record.partition())));
         headers.add(Header.of(DeadLetter.OFFSET, Long.toString(record.offset())));
+        headers.add(Header.of(DeadLetter.TIMESTAMP, Long.toString(record.timestamp())));
         headers.add(Header.of(DeadLetter.GROUP, groupId));
         headers.add(Header.of(DeadLetter.ATTEMPTS, Integer.toString(attempts)));
         String text = reason.toString();
         headers.add(Header.of(DeadLetter.REASON, text.substring(0, Math.min(MAX_REASON_LENGTH, text.length()))));
         return ProducerRecord.of(deadLetterTopic, record.keyBytes(), record.valueBytes())
-                .withTimestamp(Math.max(RecordBatch.NO_TIMESTAMP, record.timestamp()))
                 .withHeaders(headers);
     }
 }
