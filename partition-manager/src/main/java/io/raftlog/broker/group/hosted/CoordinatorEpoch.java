@@ -6,7 +6,9 @@ import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.transaction.TransactionalProducer;
 import io.raftlog.metadata.GroupLog;
 import io.raftlog.metadata.GroupLogImage;
+import io.raftlog.metadata.LeaderPreference;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.model.PartitionId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +56,7 @@ final class CoordinatorEpoch implements AutoCloseable {
     private final HeartbeatWaiters waiters = new HeartbeatWaiters();
     private final GroupOverrides overrides;
     private final CompletableFuture<?> loaded;
-    private TopicsImage topics;
+    private volatile TopicsImage topics;
 
     /**
      * Starts loading the group log. Every operation fails until loading has finished.
@@ -112,7 +114,7 @@ final class CoordinatorEpoch implements AutoCloseable {
         runtime.scheduleLoadOperation(SHARD, 1);
     }
 
-    private static GroupCoordinatorConfig libraryConfig(GroupSettings settings) {
+    private GroupCoordinatorConfig libraryConfig(GroupSettings settings) {
         return new GroupCoordinatorConfig(settings.coordinatorConfig()) {
             /** Kafka's own setting allows at most 1,000. */
             @Override
@@ -122,9 +124,18 @@ final class CoordinatorEpoch implements AutoCloseable {
 
             @Override
             public List<ShareGroupPartitionAssignor> shareGroupAssignors() {
-                return List.of(new QueueAssignor());
+                return List.of(new QueueAssignor(CoordinatorEpoch.this::preferredLeader));
             }
         };
+    }
+
+    /** -1 for a partition that was deleted meanwhile. */
+    private int preferredLeader(PartitionId partition) {
+        MetadataImage image = topics.image();
+        return image.topic(partition.topicId())
+                .filter(topic -> topic.hasPartition(partition.partition()))
+                .map(topic -> new LeaderPreference(image, topic).preferredLeader(partition.partition()))
+                .orElse(-1);
     }
 
     private static GroupCoordinatorShard.Builder shard(

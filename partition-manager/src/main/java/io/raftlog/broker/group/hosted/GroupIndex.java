@@ -499,7 +499,7 @@ final class GroupIndex {
         return Set.copyOf(partitions);
     }
 
-    static void add(Uuid topicId, List<Integer> numbers, Set<PartitionId> partitions) {
+    static void add(Uuid topicId, Collection<Integer> numbers, Set<PartitionId> partitions) {
         numbers.forEach(number -> partitions.add(new PartitionId(TopicsImage.uuid(topicId), number)));
     }
 
