@@ -48,6 +48,29 @@ public record RetentionPolicy(long retentionMs, long retentionBytes, long maxAhe
                 logStartOffset, Math.max(startByAge(committed, nowMs), startBySize(committed, size - retentionBytes)));
     }
 
+    /**
+     * How much of its retention the record at this offset has used, in percent: by time or by size, whichever is more. From 100 it
+     * may be deleted.
+     *
+     * @param segments all segments of the log, in order
+     */
+    public int percentUsed(List<SegmentInfo> segments, long offset, long nowMs) {
+        long newestMs = segments.stream()
+                .filter(segment -> segment.baseOffset() <= offset && isPlausible(segment.maxTimestamp(), nowMs))
+                .mapToLong(SegmentInfo::maxTimestamp)
+                .max()
+                .orElse(nowMs);
+        long laterBytes = segments.stream()
+                .filter(segment -> segment.baseOffset() > offset)
+                .mapToLong(SegmentInfo::sizeBytes)
+                .sum();
+        return Math.max(percent(nowMs - newestMs, retentionMs), percent(laterBytes, retentionBytes));
+    }
+
+    private static int percent(long used, long limit) {
+        return limit == UNLIMITED ? 0 : used >= limit ? 100 : (int) (100.0 * Math.max(0, used) / Math.max(1, limit));
+    }
+
     boolean isPlausible(long timestamp, long nowMs) {
         return timestamp != TimeIndex.NO_TIMESTAMP && timestamp - nowMs <= maxAheadMs;
     }

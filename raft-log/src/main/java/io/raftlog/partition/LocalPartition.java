@@ -62,6 +62,11 @@ public interface LocalPartition {
         return Optional.empty();
     }
 
+    /** See {@link io.raftlog.log.RetentionPolicy#percentUsed}. Throws {@link java.io.UncheckedIOException}. */
+    default int retentionPercent(long offset, long nowMs) {
+        return 0;
+    }
+
     default Set<Integer> inSyncFollowers() {
         return Set.of();
     }

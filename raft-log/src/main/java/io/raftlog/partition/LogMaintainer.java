@@ -5,6 +5,7 @@ import io.raftlog.log.CompactionPolicy;
 import io.raftlog.log.CompactionProgress;
 import io.raftlog.log.LogPolicy;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.RetentionPolicy;
 import io.raftlog.log.SegmentInfo;
 import io.raftlog.log.compaction.CleaningResult;
 import io.raftlog.log.compaction.LogCleaner;
@@ -194,6 +195,14 @@ public final class LogMaintainer {
             }
         }
         deleteBelowStart();
+    }
+
+    /** See {@link RetentionPolicy#percentUsed}; 0 if the log has no retention. */
+    int retentionPercent(long offset, long nowMs) throws IOException {
+        LogPolicy current = policy;
+        return current == null || current.retention().isEmpty()
+                ? 0
+                : current.retention().get().percentUsed(log().segments(), offset, nowMs);
     }
 
     /**

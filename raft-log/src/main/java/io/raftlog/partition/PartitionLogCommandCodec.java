@@ -176,7 +176,8 @@ final class PartitionLogCommandCodec {
                 case ADVANCE_LOG_START -> new AdvanceLogStart(term, in.getLong());
                 case BARRIER -> new Barrier(term);
                 case FORGET_PRODUCERS -> new ForgetProducers(term, in.getLong());
-                case CHANGE_QUEUES -> new ChangeQueues(term, queueChanges(in));
+                case CHANGE_QUEUES ->
+                    new ChangeQueues(term, version == 1 ? withoutLevel2(queueChanges(in)) : queueChanges(in));
                 default -> throw new IllegalArgumentException("partition command of unknown kind " + kind);
             };
             if (in.hasRemaining()) {
@@ -197,6 +198,16 @@ final class PartitionLogCommandCodec {
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalArgumentException("partition command with malformed changes of queues", e);
         }
+    }
+
+    /** The nodes of 0.9.0 ignore the fields that they do not know, so all nodes must in a command of their version. */
+    private static QueueChanges withoutLevel2(QueueChanges changes) {
+        QueueChanges.Builder known = changes.toBuilder();
+        known.getChangesBuilderList()
+                .forEach(change -> change.clearLevel()
+                        .getRangesBuilderList()
+                        .forEach(range -> range.clearExcused().clearSessionBound()));
+        return known.build();
     }
 
     private static AppendBatches append(long term, ByteBuffer in) {

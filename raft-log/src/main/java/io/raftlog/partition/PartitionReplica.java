@@ -478,6 +478,15 @@ public final class PartitionReplica implements LocalPartition {
         return machine.queues();
     }
 
+    @Override
+    public int retentionPercent(long offset, long nowMs) {
+        try {
+            return maintainer.retentionPercent(offset, nowMs);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** See {@link RaftGroupHandle#inSyncFollowers}. */
     @Override
     public Set<Integer> inSyncFollowers() {

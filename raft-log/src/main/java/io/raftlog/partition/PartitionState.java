@@ -88,12 +88,18 @@ final class PartitionState {
     }
 
     PartitionState copy() {
-        return copyWith(producers().copy());
+        return new PartitionState(
+                producers().copy(), queues.toProto(), epochs, openTransactions, nextOffset, logStartOffset);
     }
 
-    /** @param store has the same producers as this state */
+    /**
+     * A copy without the queues, for which {@link QueueLeader} has a speculative state of its own.
+     *
+     * @param store has the same producers as this state
+     */
     PartitionState copyWith(ProducerStore store) {
-        return new PartitionState(store, queues.toProto(), epochs, openTransactions, nextOffset, logStartOffset);
+        return new PartitionState(
+                store, StoredQueues.getDefaultInstance(), epochs, openTransactions, nextOffset, logStartOffset);
     }
 
     PartitionQueues queues() {

@@ -9,13 +9,16 @@ import io.raftlog.partition.queue.LedQueue;
 import io.raftlog.partition.queue.PartitionQueues;
 import io.raftlog.partition.queue.QueuePolicy;
 import io.raftlog.partition.queue.QueueRefusedException;
+import io.raftlog.partition.queue.Worker;
 import io.raftlog.partition.v1.QueueChange;
 import io.raftlog.partition.v1.QueueChanges;
 import io.raftlog.partition.v1.QueueRange;
+import io.raftlog.partition.v1.StoredQueues;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
-import io.raftlog.protocol.v1.DeadRange;
+import io.raftlog.protocol.v1.ListDeadRecordsResponse;
 import io.raftlog.protocol.v1.QueueStatus;
+import io.raftlog.protocol.v1.RetryDeadRecordsResponse;
 import io.raftlog.raft.RaftGroupHandle;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -48,6 +51,9 @@ public final class QueueLeader {
 
     /** With the longest name, a change of this many ranges still fits into a command. */
     private static final int MAX_CHANGE_RANGES = 1_000;
+
+    /** The cluster level from which queues keep all dead records; see {@link StoredQueues#getLevel}. */
+    private static final int PACKED_LEVEL = 2;
 
     private static final long BARRIER_RETRY_MS = 50;
 
@@ -104,6 +110,11 @@ public final class QueueLeader {
             speculative = machine.applied().queues();
         }
         speculative.advanceLogStart(machine.logStartOffset());
+        if (speculative.isLevel1() && machine.group().clusterLevel() >= PACKED_LEVEL) {
+            QueueChange.Builder raise = QueueChange.newBuilder().setLevel(PACKED_LEVEL);
+            speculative.evolve(raise.build());
+            enqueue(raise);
+        }
         return speculative;
     }
 
@@ -111,7 +122,7 @@ public final class QueueLeader {
         return new QueueRefusedException(ErrorCode.NOT_LEADER, "leadership of term " + term + " has ended", "");
     }
 
-    private LedQueue queue(String name, long nowMs) {
+    private LedQueue queue(String name, QueuePolicy policy, long nowMs) {
         PartitionQueues queues = queues();
         if (!queues.contains(name)) {
             throw new QueueRefusedException(
@@ -119,7 +130,10 @@ public final class QueueLeader {
                     "the partition has no queue \"" + Names.printable(name) + "\"",
                     "join the queue first; see the queues: raftlog group list");
         }
-        return led.computeIfAbsent(name, first -> new LedQueue(queues, name, range -> enqueue(name, range), nowMs));
+        LedQueue queue = led.computeIfAbsent(
+                name, first -> new LedQueue(queues, name, range -> enqueue(name, range), policy, nowMs));
+        queue.advance(policy, nowMs);
+        return queue;
     }
 
     /** Runs an action under the lock, and then proposes its changes. */
@@ -150,8 +164,8 @@ public final class QueueLeader {
         long seen;
         try {
             synchronized (this) {
-                LedQueue queue = queue(name, nowMs);
-                acquisition = queue.acquire(demand, withinHeap(queue, policy), batches, nowMs);
+                LedQueue queue = queue(name, policy, nowMs);
+                acquisition = queue.acquire(demand, batches, isHeapShort(queue));
                 committed = latest.copy();
                 seen = revision.offset();
             }
@@ -165,21 +179,16 @@ public final class QueueLeader {
                 List.of(() -> readable.above(batches.endOffset()), () -> revision.above(seen)));
     }
 
-    /** At its owner's limit of the heap, a queue hands out one new record at a time, and its list of dead records gives way. */
-    private QueuePolicy withinHeap(LedQueue queue, QueuePolicy policy) {
-        if (heap.tryAcquire(queue.owner(), /* isNew= */ false).isEmpty()) {
-            return policy;
-        }
-        queue.unlistDead();
-        return new QueuePolicy(policy.lockMs(), policy.deliveryLimit(), 1, policy.delayMs());
+    private boolean isHeapShort(LedQueue queue) {
+        return heap.tryAcquire(queue.owner(), /* isNew= */ false).isPresent();
     }
 
     /**
      * See {@link LedQueue#acknowledge}. The caller must call {@link #flush}, so that its other requests can share the entry.
      */
     public synchronized CompletableFuture<Void> acknowledge(
-            String name, String worker, List<Acknowledgement> all, QueuePolicy policy, long nowMs) {
-        wakeIf(queue(name, nowMs).acknowledge(worker, all, policy, nowMs));
+            String name, Worker worker, List<Acknowledgement> all, QueuePolicy policy, long nowMs) {
+        wakeIf(queue(name, policy, nowMs).acknowledge(worker, all));
         return latest.copy();
     }
 
@@ -189,36 +198,37 @@ public final class QueueLeader {
     }
 
     /** See {@link LedQueue#release}. */
-    public CompletableFuture<?> release(String name, String worker, QueuePolicy policy, long nowMs) {
-        return commit(() -> wakeIf(queue(name, nowMs).release(worker, policy, nowMs)));
+    public CompletableFuture<?> release(String name, Worker worker, QueuePolicy policy, long nowMs) {
+        return commit(() -> wakeIf(queue(name, policy, nowMs).release(worker)));
     }
 
     /** See {@link LedQueue#retryDead}. */
-    public CompletableFuture<Long> retryDead(String name, long first, long end, long nowMs) {
-        return read(name, nowMs, queue -> {
-            long retried = queue.retryDead(first, end);
-            wakeIf(retried > 0);
+    public CompletableFuture<RetryDeadRecordsResponse> retryDead(
+            String name, long first, long end, QueuePolicy policy, long nowMs) {
+        return read(name, policy, nowMs, queue -> {
+            RetryDeadRecordsResponse retried = queue.retryDead(first, end);
+            wakeIf(retried.getRecords() > 0);
             return retried;
         });
     }
 
     /** See {@link LedQueue#dead}. */
-    public CompletableFuture<List<DeadRange>> dead(String name, long nowMs) {
-        return read(name, nowMs, LedQueue::dead);
+    public CompletableFuture<ListDeadRecordsResponse> dead(String name, long first, QueuePolicy policy, long nowMs) {
+        return read(name, policy, nowMs, queue -> queue.dead(first));
     }
 
     /** See {@link LedQueue#status}. */
     public CompletableFuture<QueueStatus> status(String name, QueuePolicy policy, long dueOffset, long nowMs) {
         return read(
                 name,
+                policy,
                 nowMs,
-                queue -> queue.status(
-                        policy, dueOffset, machine.lastStableOffset().offset(), nowMs));
+                queue -> queue.status(dueOffset, machine.lastStableOffset().offset(), isHeapShort(queue)));
     }
 
     /** A linearizable read. */
-    private <T> CompletableFuture<T> read(String name, long nowMs, Function<LedQueue, T> query) {
-        return confirmLeadership().thenCompose(confirmed -> commit(() -> query.apply(queue(name, nowMs))));
+    private <T> CompletableFuture<T> read(String name, QueuePolicy policy, long nowMs, Function<LedQueue, T> query) {
+        return confirmLeadership().thenCompose(confirmed -> commit(() -> query.apply(queue(name, policy, nowMs))));
     }
 
     private CompletableFuture<Void> confirmLeadership() {

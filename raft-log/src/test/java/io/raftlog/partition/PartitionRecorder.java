@@ -173,6 +173,9 @@ final class PartitionRecorder {
                 .setQueue(name)
                 .setVersion(oneIn(5) ? random.nextInt(100) : 0)
                 .setDelete(oneIn(40));
+        if (level > 1 && oneIn(60)) {
+            change.setLevel(level);
+        }
         long next = replica.state().queues().toProto().getQueuesList().stream()
                 .filter(queue -> queue.getName().equals(name))
                 .mapToLong(StoredQueues.Queue::getNext)
@@ -193,6 +196,8 @@ final class PartitionRecorder {
                     .setStatusValue(random.nextInt(5))
                     .setDeliveries(random.nextInt(2))
                     .setRetries(oneIn(5) ? 1 : 0)
+                    .setExcused(level > 1 && oneIn(5) ? 1 : 0)
+                    .setSessionBound(level > 1 && oneIn(5))
                     .setNotBeforeMs(oneIn(5) ? 1_000 : 0);
         }
         return change;

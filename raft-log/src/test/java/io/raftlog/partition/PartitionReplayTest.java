@@ -20,6 +20,15 @@ class PartitionReplayTest {
             ProducerTable$Cursor.next   4  a damaged checkpoint
             PartitionState.producers    1  only a leader has a speculative state
             Ranges.overlapping          1  only a leader asks for an empty range
+            PackedRanges.encode         1  a container without rules; see PackedRangesProperties
+            PackedRanges.store          2  a container without rules
+            PackedRanges.within         2  a container without rules
+            PartitionLogCommandCodec.decode  1  level 2
+            PartitionQueues.evolve      1  level 2
+            PartitionQueues.isLevel1    1  level 2
+            QueueState.advanceLogStart  1  level 2
+            QueueState.evolve           1  level 2
+            QueueState.toProto          1  level 2
             """;
 
     @BeforeAll

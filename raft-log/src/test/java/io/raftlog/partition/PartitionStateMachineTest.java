@@ -14,6 +14,7 @@ import io.raftlog.partition.queue.Acquisition;
 import io.raftlog.partition.queue.Demand;
 import io.raftlog.partition.queue.QueuePolicy;
 import io.raftlog.partition.queue.QueueRefusedException;
+import io.raftlog.partition.queue.Worker;
 import io.raftlog.partition.v1.QueueChange;
 import io.raftlog.raft.DamagedEntryException;
 import io.raftlog.raft.EntryPosition;
@@ -36,7 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Drives the state machine as Ratis does on a leader. */
 class PartitionStateMachineTest {
     private static final long TERM = 3;
-    private static final QueuePolicy QUEUE_POLICY = new QueuePolicy(1_000, 5, 100, 0);
+    private static final QueuePolicy QUEUE_POLICY = new QueuePolicy(1_000, 1_000, 5, 100, 0);
+    private static final Worker WORKER = new Worker("worker", /* sessionBound= */ false);
 
     @TempDir
     Path directory;
@@ -177,17 +179,16 @@ class PartitionStateMachineTest {
         assertThat(acquired.committed()).isCompleted();
 
         var accepted = queues.acknowledge(
-                "jobs",
-                "worker",
-                List.of(new Acknowledgement(0, 1, Acknowledgement.Type.ACCEPT, 1, 0)),
-                QUEUE_POLICY,
-                0);
+                "jobs", WORKER, List.of(new Acknowledgement(0, 1, Acknowledgement.Type.ACCEPT, 1, 0)), QUEUE_POLICY, 0);
         queues.flush();
         assertThat(accepted).as("a confirmation before its commit").isNotDone();
         group.failNext(new IOException("no majority"));
         assertThat(accepted).isCompletedExceptionally();
         commitNext();
         assertThat(acquire(queues).acquisition().deliveries())
+                .as("while the worker may repeat it")
+                .isEmpty();
+        assertThat(acquire(queues, QUEUE_POLICY.lockMs()).acquisition().deliveries())
                 .as("after the lost acknowledgement")
                 .containsExactly(new Acquisition.Delivery(0, 1, 2, 0));
     }
@@ -228,6 +229,10 @@ class PartitionStateMachineTest {
     }
 
     private static QueueLeader.Acquired acquire(QueueLeader queues) {
+        return acquire(queues, 0);
+    }
+
+    private static QueueLeader.Acquired acquire(QueueLeader queues, long nowMs) {
         var unbounded = new QueueBatches.Response() {
             @Override
             public boolean isKnown(RecordBatch batch) {
@@ -241,11 +246,11 @@ class PartitionStateMachineTest {
         };
         return queues.acquire(
                 "jobs",
-                new Demand("worker", 10, false, Demand.LastDelivery.PREFERRED),
+                new Demand(WORKER, 10, false, Demand.LastDelivery.PREFERRED),
                 QUEUE_POLICY,
                 Isolation.READ_COMMITTED,
                 unbounded,
-                0);
+                nowMs);
     }
 
     private void commitNext() {

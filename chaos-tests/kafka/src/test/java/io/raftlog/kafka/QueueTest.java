@@ -20,6 +20,7 @@ import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,18 +31,25 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.tools.consumer.ConsoleShareConsumer;
 import org.apache.kafka.tools.consumer.group.ShareGroupCommand;
@@ -99,6 +107,239 @@ class QueueTest {
             }
         }
         assertThat(counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0));
+    }
+
+    @Test
+    void afterAnOutageEachDeadJobIsListedAndRetriedAndNoOtherRunsAgain(ClusterControl cluster) throws Exception {
+        write(9_000);
+        Set<Long> finished = ConcurrentHashMap.newKeySet();
+        var runs = new AtomicInteger();
+        var serviceIsDown = new AtomicBoolean(true);
+        Subscription worker = work(
+                record -> {
+                    if (record.offset() % 3 == 0 && serviceIsDown.get()) {
+                        throw new StacklessFailure();
+                    }
+                    finished.add(record.offset());
+                    runs.incrementAndGet();
+                },
+                HandlerOptions.defaults().withConcurrency(200).withRetryDelays());
+        try (worker;
+                var commands = new Commands(folder, cluster.bootstrapServers())) {
+            awaitCounts(new QueueCounts(0, 0, 0, 3_000, 0, 0));
+            serviceIsDown.set(false);
+
+            assertThat(commands.run("group dead workers -n 5000").lines().filter(line -> line.contains("job-")))
+                    .hasSize(3_000);
+            assertThat(commands.run("group retry workers --apply")).contains("retried 3,000 dead records");
+            awaitCounts(new QueueCounts(0, 0, 0, 0, 0, 0));
+        }
+        assertThat(finished).hasSize(9_000);
+        assertThat(runs).hasValue(9_000);
+    }
+
+    /** Thousands of stack traces would fill the test's output. */
+    private static final class StacklessFailure extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        StacklessFailure() {
+            super("the service is down", null, false, false);
+        }
+    }
+
+    @Test
+    void jobsThatWaitForARetryHoldUpNoOtherAndAPartitionAtItsLimitSaysSo() throws Exception {
+        configure(Map.of("share.partition.max.record.locks", "100"));
+        write(2_110);
+        var finish = new CountDownLatch(1);
+        Subscription worker = work(
+                record -> {
+                    if (record.offset() < 2_000) {
+                        throw new StacklessFailure();
+                    }
+                    finish.await();
+                },
+                HandlerOptions.defaults().withConcurrency(200).withRetryDelays(Duration.ofMinutes(10)));
+        try (worker) {
+            try {
+                awaitCounts(new QueueCounts(10, 100, 2_000, 0, 0, 0, QueueCounts.Limit.RECORD_LOCKS, 0));
+            } finally {
+                finish.countDown();
+            }
+            awaitCounts(new QueueCounts(0, 0, 2_000, 0, 0, 0));
+        }
+    }
+
+    @Test
+    void healthyWorkersKeepTheirJobsThroughARestartAndACrashOfTheLeader(ClusterControl cluster) throws Exception {
+        write(12);
+        List<Long> runs = new CopyOnWriteArrayList<>();
+        var finish = new CountDownLatch(1);
+        var outlasted = new CountDownLatch(1);
+        RecordHandler<String, String> handler = record -> {
+            if (record.offset() < 12) {
+                runs.add(record.offset());
+                finish.await();
+            } else if (record.deliveryCount() == 1) {
+                throw new StacklessFailure();
+            } else {
+                outlasted.countDown();
+            }
+        };
+        // The retry of a later job is the clock: it comes when every lock that was not renewed has expired.
+        Duration lock = Duration.ofSeconds(10);
+        List<Subscription> workers = Stream.generate(() -> work(
+                        handler, HandlerOptions.defaults().withConcurrency(4).withRetryDelays(lock.plusSeconds(1))))
+                .limit(6)
+                .toList();
+        try {
+            until(() -> runs.size() == 12);
+            cluster.restart(cluster.leaderOf(TOPIC, 0));
+            cluster.killLeader(TOPIC, 0);
+            write(1);
+            until(() -> outlasted.getCount() == 0);
+        } finally {
+            finish.countDown();
+            workers.forEach(Subscription::close);
+        }
+        awaitCounts(new QueueCounts(0, 0, 0, 0, 0, 0));
+        assertThat(runs).hasSize(12);
+    }
+
+    /** A process that does nothing but work. Its handler reports that it has begun, and that it was interrupted. */
+    public static final class LoneWorker {
+        public static void main(String[] arguments) {
+            RaftlogClient.connect(arguments[0])
+                    .consumer(Serdes.string(), Serdes.string())
+                    .queue(QUEUE)
+                    .topics(TOPIC)
+                    .handle(
+                            record -> {
+                                System.out.println("begun");
+                                try {
+                                    new CountDownLatch(1).await();
+                                } finally {
+                                    System.out.println("interrupted");
+                                }
+                            },
+                            HandlerOptions.defaults());
+        }
+    }
+
+    @Test
+    void aWorkerKeepsItsProcessAliveAndLearnsThatItHasLostALock(ClusterControl cluster) throws Exception {
+        write(1);
+        Path output = folder.resolve("output");
+        Process lone = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        LoneWorker.class.getName(),
+                        cluster.bootstrapServers())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        var finish = new CountDownLatch(1);
+        var deliveries = new AtomicInteger();
+        try {
+            until(() -> Files.readString(output).contains("begun"));
+            signal(lone, "STOP");
+            Subscription other = work(
+                    record -> {
+                        deliveries.set(record.deliveryCount());
+                        finish.await();
+                    },
+                    HandlerOptions.defaults());
+            try (other) {
+                try {
+                    until(() -> deliveries.get() == 2);
+                    signal(lone, "CONT");
+                    until(() -> Files.readString(output).lines().anyMatch("interrupted"::equals));
+                } finally {
+                    finish.countDown();
+                }
+            }
+            assertThat(lone.isAlive()).isTrue();
+            assertThat(counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0));
+        } finally {
+            lone.destroyForcibly();
+        }
+    }
+
+    private static void signal(Process process, String name) throws Exception {
+        assertThat(new ProcessBuilder("kill", "-" + name, String.valueOf(process.pid()))
+                        .start()
+                        .waitFor())
+                .isZero();
+    }
+
+    /** With more, the others would wait in the consumer's buffer until their locks expire, and then run twice. */
+    @Test
+    void kafkasConsumerThatAsksForOneJobLocksOneAlthoughThreeNodesHaveSome() throws Exception {
+        client.admin().createTopic(NewTopic.of("spread").withPartitions(3)).get();
+        List<KafkaShareConsumer<String, String>> workers = Stream.generate(
+                        () -> consumer(Map.of("max.poll.records", 1, "share.acquire.mode", "batch_optimized")))
+                .limit(3)
+                .toList();
+        try (var admin = kafka.admin();
+                var producer = kafka.producer()) {
+            workers.forEach(worker -> worker.subscribe(List.of("spread")));
+            until(() -> {
+                workers.forEach(QueueTest::poll);
+                return client.admin().listGroups().get().size() == 1
+                        && admin.describeShareGroups(List.of(QUEUE)).all().get().get(QUEUE).members().stream()
+                                        .filter(member -> member.assignment()
+                                                        .topicPartitions()
+                                                        .size()
+                                                == 1)
+                                        .flatMap(member -> member.assignment().topicPartitions().stream())
+                                        .distinct()
+                                        .count()
+                                == 3;
+            });
+            // A fetch that began before the last assignment has ended by then.
+            for (int i = 0; i < 5; i++) {
+                workers.forEach(QueueTest::poll);
+            }
+            for (int job = 0; job < 12; job++) {
+                producer.send(new ProducerRecord<>("spread", job % 3, null, "job"))
+                        .get();
+            }
+            workers.forEach(worker -> until(() -> !poll(worker).isEmpty()));
+
+            assertThat(counts()).isEqualTo(new QueueCounts(9, 3, 0, 0, 0, 0));
+        } finally {
+            workers.forEach(KafkaShareConsumer::close);
+        }
+    }
+
+    @Test
+    void aDeadJobIsAnnouncedBeforeRetentionTakesItAndCountedAfterwards() throws Exception {
+        try (var producer = kafka.producer();
+                var admin = kafka.admin()) {
+            long sixDaysAgo = System.currentTimeMillis() - Duration.ofDays(6).toMillis();
+            var week = new AlterConfigOp(
+                    new ConfigEntry("retention.ms", "" + Duration.ofDays(7).toMillis()), AlterConfigOp.OpType.SET);
+            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, TOPIC), List.of(week)))
+                    .all()
+                    .get();
+            producer.send(new ProducerRecord<>(TOPIC, 0, sixDaysAgo, null, "old"))
+                    .get();
+            Subscription worker = work(
+                    record -> {
+                        throw new StacklessFailure();
+                    },
+                    HandlerOptions.defaults().withRetryDelays());
+            try (worker) {
+                awaitCounts(new QueueCounts(0, 0, 0, 1, 0, 0, QueueCounts.Limit.NONE, 85));
+            }
+
+            admin.deleteRecords(Map.of(new TopicPartition(TOPIC, 0), RecordsToDelete.beforeOffset(1)))
+                    .all()
+                    .get();
+        }
+        awaitCounts(new QueueCounts(0, 0, 0, 0, 0, 1));
     }
 
     @Test

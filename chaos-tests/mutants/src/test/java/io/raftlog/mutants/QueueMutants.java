@@ -27,7 +27,7 @@ final class QueueMutants {
             new Mutant(
                     "M41-count",
                     "a delivery after the first does not raise the count",
-                    List.of(in(PARTITION + "queue.QueueState$Progress", "delivered")
+                    List.of(in(PARTITION + "queue.Progress", "delivered")
                             .whole()
                             .becomes(PARTITION + "queue.QueueBugs#deliveredOnce")),
                     new Detector(
@@ -39,8 +39,8 @@ final class QueueMutants {
             new Mutant(
                     "M41-dead",
                     "a worker may accept a dead record",
-                    List.of(in(PARTITION + "queue.LedQueue", "holds")
-                            .calls(PARTITION + "queue.Ranges", "within")
+                    List.of(in(PARTITION + "queue.LedQueue", "hasDead")
+                            .calls(PARTITION + "queue.PackedRanges", "within")
                             .becomes(PARTITION + "queue.QueueBugs#noRanges")),
                     new Detector(
                             RAFT_LOG,

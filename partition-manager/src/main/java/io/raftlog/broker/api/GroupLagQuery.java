@@ -271,6 +271,8 @@ final class GroupLagQuery {
                 .setDead(one.getDead() + other.getDead())
                 .setUnlisted(one.getUnlisted() + other.getUnlisted())
                 .setDeleted(one.getDeleted() + other.getDeleted())
+                .setLimitValue(Math.max(one.getLimitValue(), other.getLimitValue()))
+                .setRetentionPercent(Math.max(one.getRetentionPercent(), other.getRetentionPercent()))
                 .build();
     }
 

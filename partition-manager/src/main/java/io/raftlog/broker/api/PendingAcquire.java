@@ -135,7 +135,7 @@ final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatche
 
     private void acquireWithGrant(Member member, QueueSettings settings, long nowMs) {
         boolean hasWaited = grant == Grant.NOTHING;
-        grant = reservations.grant(member, settings.kafka().lockMs(), nowMs);
+        grant = reservations.grant(member, settings.policy().sessionLockMs(), nowMs);
         // In record_limit mode Kafka's consumer fetches from one node at a time, so a paused member must not wait here.
         urgent |= hasWaited && grant == Grant.NOTHING;
         if (grant == Grant.LAST) {
@@ -150,7 +150,7 @@ final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatche
             search(LastDelivery.NEVER, settings, nowMs);
         }
         if (wantsIdle) {
-            reservations.reserve(member, settings.kafka().lockMs(), nowMs);
+            reservations.reserve(member, settings.policy().sessionLockMs(), nowMs);
         }
         if (wantsIdle || grant == Grant.NOTHING) {
             dueMs = Math.min(dueMs, nowMs + RETRY_MS);
@@ -163,7 +163,7 @@ final class PendingAcquire extends LongPoll<AcquireReply> implements QueueBatche
         int records = 0;
         for (PartitionId id : handler.rotated(request.partitions())) {
             var demand = new Demand(
-                    worker.id(),
+                    worker.holder(),
                     request.maxRecords() - records,
                     request.wholeBatches(),
                     records == 0 ? lastDelivery : LastDelivery.NEVER);

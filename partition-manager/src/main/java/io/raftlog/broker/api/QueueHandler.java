@@ -22,9 +22,10 @@ import io.raftlog.partition.v1.QueueChange;
 import io.raftlog.peer.v1.QueueCall;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
-import io.raftlog.protocol.v1.DeadRange;
+import io.raftlog.protocol.v1.ListDeadRecordsResponse;
 import io.raftlog.protocol.v1.QueueStart;
 import io.raftlog.protocol.v1.QueueStatus;
+import io.raftlog.protocol.v1.RetryDeadRecordsResponse;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -84,10 +85,6 @@ public final class QueueHandler {
         return settings.queue(routing.image().groupConfigs().of(queue));
     }
 
-    private static QueuePolicy policy(QueueWorker worker, QueueSettings settings) {
-        return worker.protocol() == QueueWorker.Protocol.SDK ? settings.sdk() : settings.kafka();
-    }
-
     /** Like {@link #acquire(AcquireRequest, Lease)}, for a listener that accounts for a response once it has it. */
     public CompletableFuture<AcquireReply> acquire(AcquireRequest request) {
         Lease lease = memory.lease(this);
@@ -142,7 +139,7 @@ public final class QueueHandler {
                 ? Isolation.READ_COMMITTED
                 : Isolation.READ_UNCOMMITTED;
         try {
-            return leader(id).acquire(worker.queue(), demand, policy(worker, settings), isolation, response, nowMs);
+            return leader(id).acquire(worker.queue(), demand, settings.policy(), isolation, response, nowMs);
         } catch (QueueRefusedException e) {
             throw routing.failure(id, e.refusal());
         } catch (UncheckedIOException e) {
@@ -163,15 +160,15 @@ public final class QueueHandler {
     public CompletableFuture<List<Integer>> acknowledgeEach(
             QueueWorker worker, PartitionId id, List<Acknowledgement> all) {
         return onExecutor(() -> atLeader(id, leader -> {
-            QueuePolicy policy = policy(worker, settings(worker.queue()));
+            QueuePolicy policy = settings(worker.queue()).policy();
             long nowMs = clock.millis();
             List<Integer> refused = new ArrayList<>();
             List<CompletableFuture<Void>> commits = new ArrayList<>();
             try {
                 for (int i = 0; i < all.size(); i++) {
                     try {
-                        commits.add(
-                                leader.acknowledge(worker.queue(), worker.id(), all.subList(i, i + 1), policy, nowMs));
+                        commits.add(leader.acknowledge(
+                                worker.queue(), worker.holder(), all.subList(i, i + 1), policy, nowMs));
                     } catch (QueueRefusedException e) {
                         ErrorCode code = e.refusal().code();
                         if (code != ErrorCode.RECORD_NOT_ACQUIRED && code != ErrorCode.INVALID_REQUEST) {
@@ -194,21 +191,22 @@ public final class QueueHandler {
 
     /** The caller must {@link #flush}. */
     CompletableFuture<Void> enqueue(QueueWorker worker, PartitionId id, List<Acknowledgement> all) {
-        QueuePolicy policy = policy(worker, settings(worker.queue()));
-        return atLeader(id, leader -> leader.acknowledge(worker.queue(), worker.id(), all, policy, clock.millis()));
+        QueuePolicy policy = settings(worker.queue()).policy();
+        return atLeader(id, leader -> leader.acknowledge(worker.queue(), worker.holder(), all, policy, clock.millis()));
     }
 
     void flush(PartitionId id) {
         routing.find(id).flatMap(LocalPartition::queues).ifPresent(QueueLeader::flush);
     }
 
-    /** Releases the records of a worker that is gone. A failure is ignored, because the locks end with the leadership. */
+    /** Releases the records of a worker that is gone. A failure is ignored, because the locks expire then. */
     public CompletableFuture<?> release(QueueWorker worker, Collection<PartitionId> partitions) {
-        QueuePolicy policy = policy(worker, settings(worker.queue()));
+        QueuePolicy policy = settings(worker.queue()).policy();
         return onExecutor(() -> {
             List<CompletableFuture<Boolean>> releases = partitions.stream()
                     .map(id -> atLeader(
-                                    id, leader -> leader.release(worker.queue(), worker.id(), policy, clock.millis()))
+                                    id,
+                                    leader -> leader.release(worker.queue(), worker.holder(), policy, clock.millis()))
                             .handle((released, failure) -> true))
                     .toList();
             reservations.cancelIfIdle(worker.key(), clock.millis());
@@ -216,14 +214,18 @@ public final class QueueHandler {
         });
     }
 
-    public CompletableFuture<List<DeadRange>> dead(String queue, PartitionId id) {
-        return routing.withReplica(id, replica -> atLeader(id, leader -> leader.dead(queue, clock.millis())));
+    /** Lists a page of the dead records from this offset on. */
+    public CompletableFuture<ListDeadRecordsResponse> dead(String queue, PartitionId id, long first) {
+        QueuePolicy policy = settings(queue).policy();
+        return routing.withReplica(
+                id, replica -> atLeader(id, leader -> leader.dead(queue, first, policy, clock.millis())));
     }
 
-    /** Completes with the number of records that were dead. */
-    public CompletableFuture<Long> retryDead(String queue, PartitionId id, long first, long end) {
+    /** Retries a page of the dead records from {@code first}, inclusive, to {@code end}, exclusive. */
+    public CompletableFuture<RetryDeadRecordsResponse> retryDead(String queue, PartitionId id, long first, long end) {
+        QueuePolicy policy = settings(queue).policy();
         return routing.withReplica(
-                id, replica -> atLeader(id, leader -> leader.retryDead(queue, first, end, clock.millis())));
+                id, replica -> atLeader(id, leader -> leader.retryDead(queue, first, end, policy, clock.millis())));
     }
 
     /** Serves a call of the coordinator. Only the result of DESCRIBE has content. */
@@ -238,14 +240,12 @@ public final class QueueHandler {
         CompletableFuture<?> changed;
         switch (call.getAction()) {
             case DESCRIBE -> {
-                QueuePolicy policy = settings(queue).kafka();
+                QueuePolicy policy = settings(queue).policy();
                 long nowMs = clock.millis();
                 long dueOffset =
                         policy.delayMs() == 0 ? Long.MAX_VALUE : offsetAt(replica, nowMs - policy.delayMs() + 1);
                 return leader.status(queue, policy, dueOffset, nowMs)
-                        .thenApply(status -> status.toBuilder()
-                                .setLeaderEpoch(replica.leadingEpoch())
-                                .build());
+                        .thenApply(status -> describe(replica, status, nowMs));
             }
             case CREATE -> changed = leader.create(queue, call.getVersion(), start(replica, call), /* fences= */ true);
             case RESTORE ->
@@ -255,6 +255,14 @@ public final class QueueHandler {
             default -> throw RequestException.invalid("this node does not know this kind of call");
         }
         return changed.thenApply(done -> QueueStatus.getDefaultInstance());
+    }
+
+    private static QueueStatus describe(LocalPartition replica, QueueStatus status, long nowMs) {
+        QueueStatus.Builder described = status.toBuilder().setLeaderEpoch(replica.leadingEpoch());
+        if (status.getOldestOffset() < status.getEndOffset()) {
+            described.getCountsBuilder().setRetentionPercent(replica.retentionPercent(status.getOldestOffset(), nowMs));
+        }
+        return described.build();
     }
 
     private static QueueChange.Reset start(LocalPartition replica, QueueCall call) {

@@ -1,5 +1,7 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.partition.queue.Worker;
+
 /**
  * The sender of a request to a queue.
  *
@@ -18,6 +20,10 @@ public record QueueWorker(String queue, String member, String connection, Protoc
     /** Names the holder of locks. */
     public String id() {
         return connection + " " + member;
+    }
+
+    Worker holder() {
+        return new Worker(id(), /* sessionBound= */ protocol == Protocol.KAFKA);
     }
 
     MemberReservations.Member key() {

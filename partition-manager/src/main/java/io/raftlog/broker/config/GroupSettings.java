@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.IntFunction;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
@@ -98,8 +97,11 @@ public record GroupSettings(
                 key -> Optional.ofNullable(groupConfigs.get(key)).map(String::trim);
         Optional<Integer> lockMs =
                 own.apply(GroupConfig.SHARE_RECORD_LOCK_DURATION_MS_CONFIG).map(Integer::valueOf);
-        IntFunction<QueuePolicy> policy = defaultLockMs -> new QueuePolicy(
-                lockMs.orElse(defaultLockMs),
+        var policy = new QueuePolicy(
+                lockMs.orElse(sessionTimeoutMs()),
+                lockMs.orElse(kafkaConfigs.getOrDefault(
+                        ShareGroupConfig.SHARE_GROUP_RECORD_LOCK_DURATION_MS_CONFIG,
+                        ShareGroupConfig.SHARE_GROUP_RECORD_LOCK_DURATION_MS_DEFAULT)),
                 own.apply(GroupConfig.SHARE_DELIVERY_COUNT_LIMIT_CONFIG)
                         .map(Integer::valueOf)
                         .orElse(ShareGroupConfig.SHARE_GROUP_DELIVERY_COUNT_LIMIT_DEFAULT),
@@ -108,10 +110,7 @@ public record GroupSettings(
                         .orElse(ShareGroupConfig.SHARE_GROUP_PARTITION_MAX_RECORD_LOCKS_DEFAULT),
                 own.apply(QueueSettings.DELAY).map(Long::valueOf).orElse(0L));
         return new QueueSettings(
-                policy.apply(kafkaConfigs.getOrDefault(
-                        ShareGroupConfig.SHARE_GROUP_RECORD_LOCK_DURATION_MS_CONFIG,
-                        ShareGroupConfig.SHARE_GROUP_RECORD_LOCK_DURATION_MS_DEFAULT)),
-                policy.apply(sessionTimeoutMs()),
+                policy,
                 own.apply(GroupConfig.SHARE_ISOLATION_LEVEL_CONFIG).equals(Optional.of("read_committed")),
                 own.apply(GroupConfig.SHARE_RENEW_ACKNOWLEDGE_ENABLE_CONFIG)
                         .map(Boolean::valueOf)

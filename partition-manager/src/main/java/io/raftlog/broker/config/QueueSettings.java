@@ -10,14 +10,13 @@ import java.util.Optional;
  *
  * <p>Immutable.
  *
- * @param kafka for Kafka's consumers
- * @param sdk for the SDK's workers, whose locks are shorter by default, because no connection tells when one is gone
+ * @param policy the locks of the SDK's workers are shorter by default, because no connection tells when one is gone
  * @param readCommitted whether Kafka's consumers get only committed records; the SDK's workers always do
  * @param renewable whether Kafka's consumers may renew a lock
  * @param offsetReset the value of {@code share.auto.offset.reset}, if the group sets it
  */
 public record QueueSettings(
-        QueuePolicy kafka, QueuePolicy sdk, boolean readCommitted, boolean renewable, Optional<String> offsetReset) {
+        QueuePolicy policy, boolean readCommitted, boolean renewable, Optional<String> offsetReset) {
     /** The group setting for a fixed delay, which Kafka lacks. */
     public static final String DELAY = "share.delivery.delay.ms";
 

@@ -7,6 +7,7 @@ import io.raftlog.broker.metrics.GroupReport.Epoch;
 import io.raftlog.broker.metrics.GroupReport.TopicLag;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.v1.QueueCounts;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -84,6 +85,8 @@ final class GroupMeters {
     private void setQueues(List<TopicLag> lags) {
         Map<Tags, Long> records = new HashMap<>();
         Map<Tags, Long> deleted = new HashMap<>();
+        Map<Tags, Double> retention = new HashMap<>();
+        Map<Tags, Integer> limited = new HashMap<>();
         for (TopicLag lag : lags) {
             lag.queue().filter(counts -> lag.records() >= 0).ifPresent(counts -> {
                 records.put(tags(lag).and("state", "waiting"), counts.getWaiting());
@@ -92,12 +95,25 @@ final class GroupMeters {
                 records.put(tags(lag).and("state", "dead"), counts.getDead());
                 deleted.put(tags(lag), counts.getDeleted());
             });
+            // These are maxima, so the partitions that respond give a lower bound.
+            lag.queue().ifPresent(counts -> {
+                retention.put(tags(lag), counts.getRetentionPercent() / 100.0);
+                limited.put(tags(lag), counts.getLimit() == QueueCounts.Limit.LIMIT_UNSPECIFIED ? 0 : 1);
+            });
         }
         gauges.set("raftlog.queue.records", "Records of a queue that are waiting, in flight, delayed or dead", records);
         gauges.set(
                 "raftlog.queue.deleted.records",
-                "Records that were deleted from the log before a queue had finished them",
+                "Records that were deleted from the log while they were unfinished or dead in a queue",
                 deleted);
+        gauges.set(
+                "raftlog.queue.retention.ratio",
+                "How much of the topic's retention, by time or by size, a queue's oldest unfinished or dead record has used. From 1 it may be deleted",
+                retention);
+        gauges.set(
+                "raftlog.queue.limited",
+                "Whether the limit of locks or of the heap holds back waiting records of a queue",
+                limited);
     }
 
     private static Tags tags(TopicLag lag) {

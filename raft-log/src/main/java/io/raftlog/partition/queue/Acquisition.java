@@ -11,7 +11,8 @@ import java.util.List;
  * @param available whether there are records for a {@link Demand} of none
  * @param alone whether this is a record's last delivery, beside which the worker must take no other record
  * @param wantsIdle whether a last delivery waits for an idle worker
- * @param dueMs the earliest time at which a lock or a delay ends; {@link Long#MAX_VALUE} if none does
+ * @param dueMs if nothing is available, a time no later than the next end of a lock or of a delay that could change that;
+ *     {@link Long#MAX_VALUE} if there is none
  */
 public record Acquisition(List<Delivery> deliveries, boolean available, boolean alone, boolean wantsIdle, long dueMs) {
     /**

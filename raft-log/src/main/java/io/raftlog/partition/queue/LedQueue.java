@@ -3,63 +3,78 @@ package io.raftlog.partition.queue;
 import io.raftlog.partition.queue.Acquisition.Delivery;
 import io.raftlog.partition.queue.QueueReader.Batch;
 import io.raftlog.partition.queue.QueueReader.Run;
-import io.raftlog.partition.queue.QueueState.Progress;
 import io.raftlog.partition.queue.Ranges.Range;
 import io.raftlog.partition.v1.QueueRange;
 import io.raftlog.partition.v1.QueueRange.Status;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.DeadRange;
+import io.raftlog.protocol.v1.ListDeadRecordsResponse;
 import io.raftlog.protocol.v1.QueueCounts;
 import io.raftlog.protocol.v1.QueueStatus;
+import io.raftlog.protocol.v1.RetryDeadRecordsResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Decides on the leader what becomes of a queue's records. It changes the speculative state at once, and passes each change
- * on to be replicated. Only the locks are its own. They are not replicated, so a new leader finds every unfinished record
- * available.
+ * on to be replicated. Only the locks are its own: which worker holds a record, and until when. A new leader inherits the held
+ * records without their workers, and leaves each to its worker for one lock duration.
  *
- * <p>Not thread-safe. Times are in milliseconds since 1970.
+ * <p>Not thread-safe. Times are in milliseconds since 1970. Call {@link #advance} before the other methods of a request.
  */
 public final class LedQueue {
-    /** The holder of the records that an earlier leader has handed out. Their workers may still acknowledge them. */
+    /** The holder of the records that an earlier leader has delivered, until their workers renew them. */
     private static final String INHERITED = "";
 
-    private static final int MIN_DEAD_RANGES = 100;
+    /** The most ranges of dead records that one request lists or retries. */
+    private static final int MAX_DEAD_RANGES = 1_000;
 
-    private static final Lock UNLOCKED = new Lock("none", 0);
+    /** While the heap is short, a queue whose waiting and dead records take more than this delivers no new record. */
+    private static final int MAX_BYTES_WHILE_HEAP_IS_SHORT = 32 << 10;
 
-    /** An expired lock stays, because its holder may acknowledge the records until another worker gets them. */
-    private record Lock(String holder, long deadlineMs) {}
-
-    /** Unfinished records with the same state and lock. */
-    private record Piece(long first, long end, Progress progress, Lock lock) {
-        long size() {
-            return end - first;
-        }
-
+    private record Lock(String holder, long deadlineMs) {
         boolean isInherited() {
-            return lock.holder().equals(INHERITED);
+            return holder.equals(INHERITED);
         }
     }
 
     private final PartitionQueues queues;
     private final QueueState state;
     private final Consumer<QueueRange> changes;
+
+    /** Has exactly the records that are held. */
     private final Ranges<Lock> locks = new Ranges<>();
-    private final long beganMs;
+
+    /** The part of {@link #locks} that is inherited. */
+    private final Ranges<Boolean> inherited = new Ranges<>();
+
+    private QueuePolicy policy;
+    private long nowMs;
+
+    /** No lock expires before this time. */
+    private long nextExpiryMs = Long.MAX_VALUE;
+
+    /** No waiting record has reached this delivery limit. */
+    private int enforcedLimit = Integer.MAX_VALUE;
+
+    /** Whether the next acquisition takes new records, although retries are due. */
+    private boolean prefersNew;
 
     /** @param changes receives each change, which must be committed before a worker learns of it */
-    public LedQueue(PartitionQueues queues, String name, Consumer<QueueRange> changes, long nowMs) {
+    public LedQueue(PartitionQueues queues, String name, Consumer<QueueRange> changes, QueuePolicy policy, long nowMs) {
         this.queues = queues;
         this.state = queues.get(name);
         this.changes = changes;
-        this.beganMs = nowMs;
-        state.unfinished().all().stream()
-                .filter(range -> range.value().deliveries() > 0 && range.value().notBeforeMs() == 0)
-                .forEach(range -> locks.put(range.first(), range.end(), new Lock(INHERITED, 0)));
+        this.policy = policy;
+        this.nowMs = nowMs;
+        for (Range<Progress> range : state.held().all()) {
+            lock(range.first(), range.end(), new Worker(INHERITED, range.value().sessionBound()));
+            inherited.put(range.first(), range.end(), true);
+        }
     }
 
     /** See {@link QueueState#owner}. */
@@ -67,61 +82,89 @@ public final class LedQueue {
         return state.owner();
     }
 
-    private List<Piece> pieces(long first, long end) {
-        List<Piece> pieces = new ArrayList<>();
-        for (Range<Progress> range : state.unfinished().within(first, end)) {
-            long at = range.first();
-            for (Range<Lock> lock : locks.within(range.first(), range.end())) {
-                if (at < lock.first()) {
-                    pieces.add(new Piece(at, lock.first(), range.value(), UNLOCKED));
-                }
-                pieces.add(new Piece(lock.first(), lock.end(), range.value(), lock.value()));
-                at = lock.end();
-            }
-            if (at < range.end()) {
-                pieces.add(new Piece(at, range.end(), range.value(), UNLOCKED));
+    /**
+     * Sets the policy and the time, and ends the deliveries whose locks have expired. No worker needs to be woken, because each
+     * waits only until {@link Acquisition#dueMs}.
+     */
+    public void advance(QueuePolicy current, long timeMs) {
+        policy = current;
+        nowMs = timeMs;
+        unlock(0, queues.logStartOffset());
+        if (nextExpiryMs <= nowMs) {
+            endDeliveries(lock -> lock.deadlineMs() <= nowMs);
+            nextExpiryMs = locks.all().stream()
+                    .mapToLong(lock -> lock.value().deadlineMs())
+                    .min()
+                    .orElse(Long.MAX_VALUE);
+        }
+        if (policy.deliveryLimit() < enforcedLimit) {
+            for (var range = firstExhausted(0);
+                    range.isPresent();
+                    range = firstExhausted(range.get().end())) {
+                set(range.get(), range.get().value().dead(Status.EXHAUSTED));
             }
         }
-        return pieces;
+        enforcedLimit = policy.deliveryLimit();
+    }
+
+    private Optional<Range<Progress>> firstExhausted(long from) {
+        return state.waiting().firstDue(from, Long.MAX_VALUE, policy.deliveryLimit(), any -> true);
+    }
+
+    private void set(Range<?> range, Progress progress) {
+        set(range.first(), range.end(), progress);
     }
 
     private void set(long first, long end, Progress progress) {
         if (first < end) {
-            QueueRange range = progress.of(first, end);
+            QueueRange range = progress.toProto(first, end);
             state.evolve(range, queues.logStartOffset());
-            locks.remove(first, end);
+            unlock(first, end);
             changes.accept(range);
         }
     }
 
-    private static boolean isExhausted(Piece piece, QueuePolicy policy) {
-        return piece.progress().charged() >= policy.deliveryLimit();
+    private void lock(long first, long end, Worker worker) {
+        long deadlineMs = nowMs + policy.lockMs(worker.sessionBound());
+        locks.put(first, end, new Lock(worker.id(), deadlineMs));
+        inherited.remove(first, end);
+        nextExpiryMs = Math.min(nextExpiryMs, deadlineMs);
     }
 
-    /** A last delivery that is inherited cannot be repeated, so its worker gets one more lock duration. */
-    private long lockedUntil(Piece piece, QueuePolicy policy) {
-        return piece.isInherited() && isExhausted(piece, policy)
-                ? beganMs + policy.lockMs()
-                : piece.lock().deadlineMs();
+    private void unlock(long first, long end) {
+        locks.remove(first, end);
+        inherited.remove(first, end);
     }
 
-    /** Marks the records as dead whose last delivery has ended, and returns the other unfinished ones. */
-    private List<Piece> expire(QueuePolicy policy, long nowMs) {
-        locks.remove(0, queues.logStartOffset());
-        List<Piece> rest = new ArrayList<>();
-        for (Piece piece : pieces(0, state.next())) {
-            if (isExhausted(piece, policy) && lockedUntil(piece, policy) <= nowMs) {
-                set(piece.first(), piece.end(), piece.progress().dead(Status.EXHAUSTED));
-            } else {
-                rest.add(piece);
+    /** Returns whether there were such locks. */
+    private boolean endDeliveries(Predicate<Lock> selected) {
+        List<Range<Lock>> ended =
+                locks.all().stream().filter(lock -> selected.test(lock.value())).toList();
+        for (Range<Lock> lock : ended) {
+            for (Range<Progress> range : state.held().within(lock.first(), lock.end())) {
+                // A session-bound worker had no way to acknowledge the record, so its silence says nothing about the
+                // record.
+                boolean isExcused = lock.value().isInherited() && range.value().sessionBound();
+                release(range, isExcused ? range.value().excuse() : range.value());
             }
         }
-        return rest;
+        return !ended.isEmpty();
     }
 
-    /** Hands out available records, the oldest first. Offsets without a record are finished on the way. */
-    public Acquisition acquire(Demand demand, QueuePolicy policy, QueueReader reader, long nowMs) {
-        return new Search(demand, policy, reader, nowMs).run();
+    private void release(Range<?> range, Progress progress) {
+        set(
+                range,
+                progress.charged() >= policy.deliveryLimit() ? progress.dead(Status.EXHAUSTED) : progress.released());
+    }
+
+    /**
+     * Hands out available records, the oldest first. Retries and new records take turns. Offsets without a record are finished on
+     * the way.
+     *
+     * @param heapIsShort whether the queue's owner has used up its share of the heap
+     */
+    public Acquisition acquire(Demand demand, QueueReader reader, boolean heapIsShort) {
+        return new Search(demand, reader, heapIsShort).run();
     }
 
     /**
@@ -130,7 +173,7 @@ public final class LedQueue {
      * @return whether a waiting worker may find records now
      * @throws QueueRefusedException if a range is invalid, or the worker does not hold a record
      */
-    public boolean acknowledge(String worker, List<Acknowledgement> all, QueuePolicy policy, long nowMs) {
+    public boolean acknowledge(Worker worker, List<Acknowledgement> all) {
         Ranges<Boolean> seen = new Ranges<>();
         for (Acknowledgement each : all) {
             if (each.first() < 0 || each.first() >= each.end() || each.end() > state.next()) {
@@ -145,9 +188,9 @@ public final class LedQueue {
             }
             seen.put(each.first(), each.end(), true);
         }
-        boolean wakes = room(policy) <= 0;
+        boolean wakes = room() <= 0;
         for (Acknowledgement each : all) {
-            pieces(each.first(), each.end()).forEach(piece -> apply(worker, each, piece, policy, nowMs));
+            unfinished(each).forEach(range -> apply(worker, each, range));
             wakes |= each.type() == Acknowledgement.Type.RELEASE;
         }
         return wakes;
@@ -157,87 +200,127 @@ public final class LedQueue {
         return "the offsets " + acknowledgement.first() + " to " + (acknowledgement.end() - 1);
     }
 
-    private boolean holds(String worker, Acknowledgement acknowledgement) {
-        long first = acknowledgement.first();
-        long end = acknowledgement.end();
-        int deliveries = acknowledgement.deliveries();
-        List<Piece> pieces = pieces(first, end);
-        for (Piece piece : pieces) {
-            // Without a count, only a first delivery is certain to be this worker's.
-            boolean isLatest = piece.progress().deliveries() == Math.max(1, deliveries);
-            if (!(piece.isInherited()
-                    ? isLatest
-                    : piece.lock().holder().equals(worker) && (isLatest || deliveries == 0))) {
+    private static long recordCount(List<Range<Progress>> ranges) {
+        long count = 0;
+        for (Range<Progress> range : ranges) {
+            count += range.size();
+        }
+        return count;
+    }
+
+    /** The unfinished records that an acknowledgement names, in no order. */
+    private List<Range<Progress>> unfinished(Acknowledgement named) {
+        List<Range<Progress>> held = state.held().within(named.first(), named.end());
+        return recordCount(held) == named.end() - named.first()
+                ? held
+                : Stream.concat(held.stream(), state.waiting().within(named.first(), named.end()))
+                        .toList();
+    }
+
+    private boolean holds(Worker worker, Acknowledgement named) {
+        List<Range<Progress>> unfinished = unfinished(named);
+        for (Range<Progress> range : unfinished) {
+            if (!holds(worker, named.deliveries(), range)) {
                 return false;
             }
         }
-        return switch (acknowledgement.type()) {
-            case ACCEPT -> state.dead().within(first, end).isEmpty();
-            case REJECT -> true;
-            case RELEASE, RENEW -> pieces.stream().mapToLong(Piece::size).sum() >= end - Math.max(first, startOffset());
-        };
+        long count = recordCount(unfinished);
+        return count == named.end() - named.first()
+                || switch (named.type()) {
+                    case ACCEPT -> !hasDead(named);
+                    case REJECT -> true;
+                    case RELEASE, RENEW -> count >= named.end() - Math.max(named.first(), startOffset());
+                };
     }
 
-    private void apply(String worker, Acknowledgement acknowledgement, Piece piece, QueuePolicy policy, long nowMs) {
-        long first = piece.first();
-        long end = piece.end();
+    private boolean hasDead(Acknowledgement named) {
+        return state.dead().within(named.first(), named.end()).findAny().isPresent();
+    }
+
+    /** @param deliveries see {@link Acknowledgement#deliveries} */
+    private boolean holds(Worker worker, int deliveries, Range<Progress> range) {
+        // Without a count, only a first delivery is certain to be this worker's.
+        boolean isLatest = range.value().deliveries() == Math.max(1, deliveries);
+        if (!range.value().isHeld()) {
+            // A worker that names its delivery may be late, until another has the record. That spares the job a second
+            // run.
+            return range.value().isReleased() && deliveries > 0 && isLatest;
+        }
+        for (Range<Lock> lock : locks.within(range.first(), range.end())) {
+            if (!(lock.value().isInherited()
+                    ? isLatest
+                    : lock.value().holder().equals(worker.id()) && (isLatest || deliveries == 0))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void apply(Worker worker, Acknowledgement acknowledgement, Range<Progress> range) {
+        Progress progress = range.value();
         switch (acknowledgement.type()) {
-            case ACCEPT -> set(first, end, Progress.FINISHED);
-            case REJECT -> set(first, end, piece.progress().dead(Status.REJECTED));
-            case RENEW -> locks.put(first, end, new Lock(worker, nowMs + policy.lockMs()));
+            case ACCEPT -> set(range, Progress.FINISHED);
+            case REJECT -> set(range, progress.dead(Status.REJECTED));
+            case RENEW -> {
+                if (!progress.isHeld()) {
+                    set(range, progress.reclaimed());
+                }
+                lock(range.first(), range.end(), worker);
+            }
             case RELEASE -> {
                 if (acknowledgement.delayMs() > 0) {
-                    set(first, end, piece.progress().delayedUntil(nowMs + acknowledgement.delayMs()));
-                } else if (isExhausted(piece, policy)) {
-                    set(first, end, piece.progress().dead(Status.EXHAUSTED));
+                    Progress retried = progress.retriedAt(nowMs + acknowledgement.delayMs());
+                    // The limit may have been lowered since the delivery.
+                    set(range, retried.charged() >= policy.deliveryLimit() ? progress.dead(Status.EXHAUSTED) : retried);
                 } else {
-                    locks.remove(first, end);
+                    release(range, progress);
                 }
             }
         }
     }
 
-    /** Whether one of these workers has a lock that has not expired. */
-    public boolean isHeldBy(Predicate<String> workers, long nowMs) {
+    /** Whether one of these workers has a lock that has not expired. It needs no {@link #advance}. */
+    public boolean isHeldBy(Predicate<String> workers, long timeMs) {
         return locks.within(queues.logStartOffset(), Long.MAX_VALUE).stream()
-                .anyMatch(lock -> lock.value().deadlineMs() > nowMs
+                .anyMatch(lock -> lock.value().deadlineMs() > timeMs
                         && workers.test(lock.value().holder()));
     }
 
     /** Releases all records of a worker that is gone. Returns whether it had any. */
-    public boolean release(String worker, QueuePolicy policy, long nowMs) {
-        List<Range<Lock>> held = locks.all().stream()
-                .filter(lock -> lock.value().holder().equals(worker))
-                .toList();
-        held.forEach(lock -> locks.remove(lock.first(), lock.end()));
-        expire(policy, nowMs);
-        return !held.isEmpty();
+    public boolean release(Worker worker) {
+        return endDeliveries(lock -> lock.holder().equals(worker.id()));
     }
 
-    /** Makes the listed dead records among these offsets available, as if they were new. Returns their number. */
-    public long retryDead(long first, long end) {
-        List<Range<Progress>> dead = state.dead().within(first, end);
-        dead.forEach(range -> set(range.first(), range.end(), Progress.NEW));
-        return dead.stream().mapToLong(Range::size).sum();
+    /** Makes the first ranges of dead records among these offsets available, as if they were new. */
+    public RetryDeadRecordsResponse retryDead(long first, long end) {
+        var response = RetryDeadRecordsResponse.newBuilder();
+        response.setNextOffset(forDead(first, end, range -> {
+            set(range, Progress.NEW);
+            response.setRecords(response.getRecords() + range.size());
+        }));
+        return response.build();
     }
 
-    /** Frees heap: all but the newest dead ranges are only counted from now on. */
-    public void unlistDead() {
-        List<Range<Progress>> dead = List.copyOf(state.dead().all());
-        dead.subList(0, Math.max(0, dead.size() - MIN_DEAD_RANGES))
-                .forEach(range -> set(range.first(), range.end(), range.value().dead(Status.UNLISTED)));
-    }
-
-    /** The listed dead records, in ascending order. */
-    public List<DeadRange> dead() {
-        return state.dead().all().stream()
-                .map(range -> DeadRange.newBuilder()
+    /** The first ranges of dead records from this offset on, in ascending order. */
+    public ListDeadRecordsResponse dead(long first) {
+        var response = ListDeadRecordsResponse.newBuilder();
+        response.setNextOffset(forDead(
+                first,
+                Long.MAX_VALUE,
+                range -> response.addRanges(DeadRange.newBuilder()
                         .setFirstOffset(range.first())
                         .setEndOffset(range.end())
                         .setDeliveries(range.value().deliveries())
-                        .setRejected(range.value().status() == Status.REJECTED)
-                        .build())
-                .toList();
+                        .setRejected(range.value().status() == Status.REJECTED))));
+        return response.build();
+    }
+
+    /** Returns the offset of the first range that is left for another request, or 0. */
+    private long forDead(long first, long end, Consumer<Range<Progress>> action) {
+        List<Range<Progress>> ranges =
+                state.dead().within(first, end).limit(MAX_DEAD_RANGES + 1).toList();
+        ranges.stream().limit(MAX_DEAD_RANGES).forEach(action);
+        return ranges.size() > MAX_DEAD_RANGES ? ranges.get(MAX_DEAD_RANGES).first() : 0;
     }
 
     /**
@@ -245,134 +328,214 @@ public final class LedQueue {
      *
      * @param dueOffset the first offset that the queue's fixed delay holds back, or {@code endOffset}
      */
-    public QueueStatus status(QueuePolicy policy, long dueOffset, long endOffset, long nowMs) {
-        long held = Math.max(0, endOffset - Math.max(state.next(), dueOffset));
+    public QueueStatus status(long dueOffset, long endOffset, boolean heapIsShort) {
+        long young = Math.max(0, endOffset - Math.max(state.next(), dueOffset));
+        long fresh = Math.max(0, endOffset - state.next()) - young;
+        long delayed = state.waiting().delayedAt(nowMs).records();
         QueueCounts.Builder counts = QueueCounts.newBuilder()
-                .setWaiting(Math.max(0, endOffset - state.next()) - held)
-                .setDelayed(held);
-        for (Piece piece : expire(policy, nowMs)) {
-            if (lockedUntil(piece, policy) > nowMs) {
-                counts.setInFlight(counts.getInFlight() + piece.size());
-            } else if (piece.progress().notBeforeMs() > nowMs) {
-                counts.setDelayed(counts.getDelayed() + piece.size());
-            } else {
-                counts.setWaiting(counts.getWaiting() + piece.size());
-            }
+                .setWaiting(fresh + state.waiting().recordCount() - delayed)
+                .setInFlight(locks.recordCount())
+                .setDelayed(young + delayed)
+                .setDead(state.unlisted() + state.dead().recordCount())
+                .setUnlisted(state.unlisted())
+                .setDeleted(state.deleted());
+        if (heapIsShort && fresh > 0) {
+            counts.setLimit(QueueCounts.Limit.LIMIT_HEAP);
+        } else if (room() <= 0 && counts.getWaiting() > 0) {
+            counts.setLimit(QueueCounts.Limit.LIMIT_RECORD_LOCKS);
         }
         return QueueStatus.newBuilder()
                 .setStartOffset(startOffset())
+                .setOldestOffset(Math.min(startOffset(), state.dead().firstOffset()))
                 .setLogStartOffset(queues.logStartOffset())
                 .setEndOffset(endOffset)
                 .setCopied(state.isCopied())
-                .setCounts(counts.setDead(state.unlisted()
-                                + state.dead().all().stream()
-                                        .mapToLong(Range::size)
-                                        .sum())
-                        .setUnlisted(state.unlisted())
-                        .setDeleted(state.deleted()))
+                .setCounts(counts)
                 .build();
     }
 
     /** Every record below this offset is finished or dead. */
     private long startOffset() {
-        return state.unfinished().all().stream().findFirst().map(Range::first).orElse(state.next());
+        long firstHeld = locks.all().stream().findFirst().map(Range::first).orElse(state.next());
+        return Math.min(firstHeld, state.waiting().firstOffset());
     }
 
-    /** How many more records may have their first delivery. */
-    private long room(QueuePolicy policy) {
-        return policy.maxUnfinished()
-                - state.unfinished().all().stream()
-                        .filter(range -> range.value().deliveries() > 0)
-                        .mapToLong(Range::size)
-                        .sum();
+    /** Inherited locks take no room, or those of session-bound workers would stop the queue until they expire. */
+    private long claimedLocks() {
+        return locks.recordCount() - inherited.recordCount();
+    }
+
+    /** How many more records may be locked. */
+    private long room() {
+        return policy.maxLocks() - claimedLocks();
     }
 
     /** One acquisition. */
     private final class Search {
         private final Demand demand;
-        private final QueuePolicy policy;
         private final QueueReader reader;
-        private final long nowMs;
         private final List<Delivery> deliveries = new ArrayList<>();
+        private final int lastCharge = policy.deliveryLimit() - 1;
+
+        /** Kafka's threshold: half of the delivery limit. */
+        private final int suspectCharge = Math.max(2, (policy.deliveryLimit() + 1) / 2);
+
         private long wanted;
-        private long room;
+        private boolean wholeBatches;
+        private long room = room();
+        private long roomForNew = Long.MAX_VALUE;
         private long dueMs = Long.MAX_VALUE;
         private boolean available;
-        private boolean alone;
 
-        Search(Demand demand, QueuePolicy policy, QueueReader reader, long nowMs) {
+        Search(Demand demand, QueueReader reader, boolean heapIsShort) {
             this.demand = demand;
-            this.policy = policy;
             this.reader = reader;
-            this.nowMs = nowMs;
+            this.wanted = Math.max(1, demand.maxRecords());
+            this.wholeBatches = demand.wholeBatches();
+            if (heapIsShort) {
+                // Any new record may fail, and add to the state. Those that have failed before add nothing.
+                roomForNew = state.packedHeapBytes() > MAX_BYTES_WHILE_HEAP_IS_SHORT ? 0 : 1 - claimedLocks();
+            }
         }
 
         Acquisition run() {
-            List<Piece> ordinary = new ArrayList<>();
-            List<Piece> last = new ArrayList<>();
-            for (Piece piece : expire(policy, nowMs)) {
-                long freeMs =
-                        Math.max(lockedUntil(piece, policy), piece.progress().notBeforeMs());
-                if (freeMs > nowMs) {
-                    dueMs = Math.min(dueMs, freeMs);
-                } else if (piece.first() < reader.endOffset()) {
-                    (piece.progress().charged() == policy.deliveryLimit() - 1 ? last : ordinary).add(piece);
-                }
-            }
-            ordinary.add(new Piece(state.next(), Long.MAX_VALUE, Progress.NEW, UNLOCKED));
+            boolean lastWaits = room > 0 && firstDue(0, lastCharge, any -> true).isPresent();
             // A record that crashes its worker would take the records beside it to the delivery limit too.
-            alone = demand.lastDelivery() == Demand.LastDelivery.ONLY
-                    || (demand.lastDelivery() == Demand.LastDelivery.PREFERRED && !last.isEmpty());
-            wanted = alone ? 1 : Math.max(1, demand.maxRecords());
-            room = room(policy);
-            for (Piece piece : alone ? last : ordinary) {
-                if (!take(piece)) {
-                    break;
-                }
+            boolean alone = demand.lastDelivery() == Demand.LastDelivery.ONLY
+                    || (demand.lastDelivery() == Demand.LastDelivery.PREFERRED && lastWaits);
+            if (alone) {
+                takeLast();
+            } else {
+                takeOrdinary();
             }
-            if (alone && !last.isEmpty() && deliveries.isEmpty()) {
+            if (alone && lastWaits && deliveries.isEmpty()) {
                 dueMs = nowMs;
             }
-            return new Acquisition(
-                    deliveries, available, alone && !deliveries.isEmpty(), !alone && !last.isEmpty(), dueMs);
+            if (!available) {
+                dueMs = Math.min(dueMs, nextExpiryMs);
+                dueMs = room > 0
+                        ? Math.min(dueMs, state.waiting().delayedAt(nowMs).dueMs())
+                        : dueMs;
+            }
+            return new Acquisition(deliveries, available, alone && !deliveries.isEmpty(), !alone && lastWaits, dueMs);
         }
 
-        /** Returns whether the search goes on with the next piece. */
-        private boolean take(Piece piece) {
-            boolean isNew = piece.progress().deliveries() == 0;
-            long end = Math.min(piece.end(), reader.endOffset());
-            long at = piece.first();
-            while (at < end && wanted > 0 && (room > 0 || !isNew)) {
+        private Optional<Range<Progress>> firstDue(long from, int minCharged, Predicate<Progress> test) {
+            return state.waiting()
+                    .firstDue(from, nowMs, minCharged, test)
+                    .map(range -> range.cutTo(0, reader.endOffset()))
+                    .filter(range -> range.size() > 0);
+        }
+
+        private Optional<Range<Progress>> firstOrdinary(long from) {
+            return firstDue(from, Integer.MIN_VALUE, progress -> progress.charged() < lastCharge);
+        }
+
+        private void takeLast() {
+            wanted = 1;
+            wholeBatches = false;
+            var last = firstDue(0, lastCharge, any -> true);
+            while (last.isPresent() && take(last.get())) {
+                last = firstDue(last.get().end(), lastCharge, any -> true);
+            }
+        }
+
+        private void takeOrdinary() {
+            if (room <= 0) {
+                return;
+            }
+            boolean skipsRetries = prefersNew && demand.maxRecords() > 0 && state.next() < reader.endOffset();
+            prefersNew &= demand.maxRecords() == 0;
+            if (skipsRetries) {
+                // If the new records turn out to be held back, the next acquisition looks for retries.
+                dueMs = nowMs;
+            } else if (!takeWaiting()) {
+                return;
+            }
+            room = Math.min(room, roomForNew);
+            take(new Range<>(state.next(), Long.MAX_VALUE, Progress.NEW));
+        }
+
+        /** Returns whether the search goes on with new records. */
+        private boolean takeWaiting() {
+            for (var next = firstOrdinary(0);
+                    next.isPresent();
+                    next = firstOrdinary(next.get().end())) {
+                if (isSuspect(next.get())) {
+                    if (deliveries.isEmpty()) {
+                        takeSuspects(next.get());
+                    }
+                    return false;
+                }
+                long before = wanted;
+                boolean goesOn = take(next.get());
+                // Kafka delivers released records first. Retries may be millions, and must leave new records their
+                // turn.
+                prefersNew |= wanted < before && !next.get().value().isReleased();
+                if (!goesOn) {
+                    return false;
+                }
+            }
+            return true;
+        }
+
+        private boolean isSuspect(Range<Progress> range) {
+            return range.value().charged() >= suspectCharge;
+        }
+
+        /**
+         * Records that have failed often are delivered apart from others, and half as many with each further failure, as on Kafka.
+         * So a record that crashes its workers takes ever fewer neighbors with it.
+         */
+        private void takeSuspects(Range<Progress> first) {
+            List<Range<Progress>> suspects = new ArrayList<>();
+            long count = 0;
+            long limit = Math.min(room, wanted);
+            for (var next = Optional.of(first);
+                    next.filter(this::isSuspect).isPresent() && count < limit;
+                    next = firstOrdinary(next.get().end())) {
+                suspects.add(next.get());
+                count += next.get().size();
+            }
+            wanted = Math.max(1, Math.min(count, limit) >> (first.value().charged() - suspectCharge + 1));
+            wholeBatches = false;
+            // If compaction has removed them all, the next acquisition goes on behind them.
+            dueMs = nowMs;
+            for (Range<Progress> range : suspects) {
+                if (!take(range)) {
+                    return;
+                }
+            }
+        }
+
+        /** Returns whether the search goes on with the next range. */
+        private boolean take(Range<Progress> range) {
+            long end = Math.min(range.end(), reader.endOffset());
+            long at = range.first();
+            while (at < end && wanted > 0 && room > 0) {
                 Batch batch = reader.read(at).orElse(null);
                 if (batch == null) {
                     dueMs = nowMs;
                     return false;
                 }
-                if (at >= state.next() && isTooYoung(batch) && isSetAside(batch)) {
+                long to = Math.min(end, batch.end());
+                if (at < state.next() || !isTooYoung(batch)) {
+                    at = take(batch, at, to, range.value());
+                    if (at < to) {
+                        return false;
+                    }
+                } else if (batch.maxTimestamp() > nowMs + policy.delayMs()) {
+                    // A producer whose clock is ahead must not hold up the batches behind its own.
                     long notBeforeMs =
                             Math.min(batch.maxTimestamp(), Long.MAX_VALUE - policy.delayMs()) + policy.delayMs();
-                    set(at, Math.min(end, batch.end()), new Progress(Status.UNFINISHED, 0, 0, notBeforeMs));
-                    dueMs = Math.min(dueMs, notBeforeMs);
-                    at = batch.end();
-                    continue;
-                }
-                if (at >= state.next() && isTooYoung(batch)) {
+                    set(at, to, Progress.NEW.availableAt(notBeforeMs));
+                    at = to;
+                } else {
                     dueMs = Math.min(dueMs, Math.min(batch.maxTimestamp(), nowMs) + policy.delayMs());
                     return false;
                 }
-                long to = Math.min(end, batch.end());
-                at = take(batch, at, to, piece.progress());
-                if (at < to && (room > 0 || !isNew)) {
-                    return false;
-                }
             }
-            return wanted > 0;
-        }
-
-        /** A producer whose clock is ahead must not hold up the batches behind its own. */
-        private boolean isSetAside(Batch batch) {
-            return batch.maxTimestamp() > nowMs + policy.delayMs()
-                    && state.unfinished().all().size() < policy.maxUnfinished();
+            return wanted > 0 && room > 0;
         }
 
         private boolean isTooYoung(Batch batch) {
@@ -383,7 +546,6 @@ public final class LedQueue {
 
         /** Returns the offset up to which the batch is used. */
         private long take(Batch batch, long from, long to, Progress progress) {
-            boolean isNew = progress.deliveries() == 0;
             long at = from;
             for (Run run : batch.records()) {
                 long first = Math.max(run.first(), at);
@@ -392,16 +554,16 @@ public final class LedQueue {
                     continue;
                 }
                 set(at, first, Progress.FINISHED);
-                long count = Math.min(end - first, isNew ? room : Long.MAX_VALUE);
-                count = demand.wholeBatches() && !alone ? count : Math.min(count, wanted);
+                long count = Math.min(end - first, wholeBatches ? room : Math.min(room, wanted));
                 available = true;
                 if (demand.maxRecords() == 0 || count <= 0 || !reader.keep()) {
                     return first;
                 }
                 at = first + count;
-                deliver(first, at, progress.delivered());
+                // The nodes of level 1 would drop the flag.
+                deliver(first, at, progress.delivered(demand.worker().sessionBound() && !state.isLevel1()));
                 wanted -= count;
-                room -= isNew ? count : 0;
+                room -= count;
                 if (at < end) {
                     return at;
                 }
@@ -412,7 +574,7 @@ public final class LedQueue {
 
         private void deliver(long first, long end, Progress progress) {
             set(first, end, progress);
-            locks.put(first, end, new Lock(demand.worker(), nowMs + policy.lockMs()));
+            lock(first, end, demand.worker());
             Delivery before = deliveries.isEmpty() ? null : deliveries.get(deliveries.size() - 1);
             boolean continues = before != null
                     && before.equals(new Delivery(before.first(), first, progress.deliveries(), progress.retries()));

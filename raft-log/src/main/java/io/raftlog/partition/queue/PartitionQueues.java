@@ -14,20 +14,28 @@ import java.util.function.ObjLongConsumer;
  */
 public final class PartitionQueues {
     private final Map<String, QueueState> queues = new TreeMap<>();
+    private int level;
     private long deletedVersion;
     private long logStartOffset;
 
     public PartitionQueues(StoredQueues stored, long logStartOffset) {
-        stored.getQueuesList().forEach(queue -> queues.put(queue.getName(), new QueueState(queue)));
+        this.level = stored.getLevel();
+        stored.getQueuesList().forEach(queue -> queues.put(queue.getName(), new QueueState(queue, isLevel1())));
         this.deletedVersion = stored.getDeletedVersion();
         this.logStartOffset = logStartOffset;
     }
 
     public StoredQueues toProto() {
         return StoredQueues.newBuilder()
+                .setLevel(level)
                 .setDeletedVersion(deletedVersion)
                 .addAllQueues(queues.values().stream().map(QueueState::toProto).toList())
                 .build();
+    }
+
+    /** Whether the rules of cluster level 1 still apply; see {@link StoredQueues#getLevel}. */
+    public boolean isLevel1() {
+        return level == 0;
     }
 
     public int size() {
@@ -56,15 +64,22 @@ public final class PartitionQueues {
     }
 
     public void evolve(QueueChange change) {
+        if (change.getLevel() > level) {
+            level = change.getLevel();
+            queues.values().forEach(QueueState::leaveLevel1);
+        }
         if (change.hasReset()) {
             queues.put(
                     change.getQueue(),
-                    new QueueState(StoredQueues.Queue.newBuilder()
-                            .setName(change.getQueue())
-                            .setOwner(change.getReset().getOwner())
-                            .setNext(Math.max(logStartOffset, change.getReset().getOffset()))
-                            .setCopied(change.getReset().getCopied())
-                            .build()));
+                    new QueueState(
+                            StoredQueues.Queue.newBuilder()
+                                    .setName(change.getQueue())
+                                    .setOwner(change.getReset().getOwner())
+                                    .setNext(Math.max(
+                                            logStartOffset, change.getReset().getOffset()))
+                                    .setCopied(change.getReset().getCopied())
+                                    .build(),
+                            isLevel1()));
         }
         QueueState state = queues.get(change.getQueue());
         if (state != null) {

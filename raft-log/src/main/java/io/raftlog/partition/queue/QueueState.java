@@ -2,8 +2,8 @@ package io.raftlog.partition.queue;
 
 import io.raftlog.partition.queue.Ranges.Range;
 import io.raftlog.partition.v1.QueueRange;
-import io.raftlog.partition.v1.QueueRange.Status;
 import io.raftlog.partition.v1.StoredQueues;
+import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
@@ -13,82 +13,68 @@ import java.util.stream.Stream;
  * <p>Not thread-safe.
  */
 final class QueueState {
-    /** Older ranges of dead records are only counted. */
-    static final int MAX_DEAD_RANGES = 1_000;
+    /** At level 1, older ranges of dead records are only counted. */
+    private static final int LEVEL_1_DEAD_RANGES = 1_000;
 
-    /** The estimated heap of a queue and of a range. They include the leader's copy and its locks. */
+    /** The estimated heap of a queue and of a held range. They include the leader's copy and its locks. */
     private static final int QUEUE_BYTES = 1_024;
 
-    private static final int RANGE_BYTES = 256;
-
-    /** The state of a record. {@link QueueRange} documents the fields. */
-    record Progress(Status status, int deliveries, int retries, long notBeforeMs) {
-        static final Progress NEW = new Progress(Status.UNFINISHED, 0, 0, 0);
-        static final Progress FINISHED = new Progress(Status.FINISHED, 0, 0, 0);
-
-        /** The deliveries that count towards the limit. A worker that asks for a delay limits its retries itself. */
-        int charged() {
-            return deliveries - retries;
-        }
-
-        Progress delivered() {
-            return new Progress(status, deliveries + 1, retries, 0);
-        }
-
-        Progress delayedUntil(long timeMs) {
-            return new Progress(status, deliveries, retries + 1, timeMs);
-        }
-
-        Progress dead(Status reason) {
-            return new Progress(reason, deliveries, 0, 0);
-        }
-
-        QueueRange of(long first, long end) {
-            return QueueRange.newBuilder()
-                    .setFirst(first)
-                    .setEnd(end)
-                    .setStatus(status)
-                    .setDeliveries(deliveries)
-                    .setRetries(retries)
-                    .setNotBeforeMs(notBeforeMs)
-                    .build();
-        }
-    }
+    private static final int HELD_RANGE_BYTES = 256;
 
     private final String name;
     private final String owner;
-    private final Ranges<Progress> unfinished = new Ranges<>();
-    private final Ranges<Progress> dead = new Ranges<>();
+    private final Ranges<Progress> held = new Ranges<>();
+    private final PackedRanges waiting;
+    private final PackedRanges dead;
+    private boolean isLevel1;
     private long version;
     private long next;
     private boolean copied;
     private long unlisted;
     private long deleted;
 
-    QueueState(StoredQueues.Queue stored) {
+    /** @param isLevel1 see {@link StoredQueues#getLevel} */
+    QueueState(StoredQueues.Queue stored, boolean isLevel1) {
+        this.isLevel1 = isLevel1;
         name = stored.getName();
         owner = stored.getOwner();
         version = stored.getVersion();
         next = stored.getNext();
         unlisted = stored.getUnlisted();
         deleted = stored.getDeleted();
+        waiting = new PackedRanges(stored.getWaitingList());
+        dead = new PackedRanges(stored.getDeadList());
         stored.getRangesList().forEach(range -> evolve(range, 0));
         copied = stored.getCopied();
     }
 
     StoredQueues.Queue toProto() {
-        return StoredQueues.Queue.newBuilder()
+        var stored = StoredQueues.Queue.newBuilder()
                 .setName(name)
                 .setOwner(owner)
                 .setVersion(version)
                 .setNext(next)
                 .setCopied(copied)
                 .setUnlisted(unlisted)
-                .setDeleted(deleted)
-                .addAllRanges(Stream.concat(unfinished.all().stream(), dead.all().stream())
-                        .map(range -> range.value().of(range.first(), range.end()))
-                        .toList())
-                .build();
+                .setDeleted(deleted);
+        Stream<Range<Progress>> listed = held.all().stream();
+        if (isLevel1) {
+            listed = Stream.concat(
+                    Stream.concat(listed, waiting.within(0, next)).sorted(Comparator.comparingLong(Range::first)),
+                    dead.within(0, next));
+        } else {
+            stored.addAllWaiting(waiting.toPages()).addAllDead(dead.toPages());
+        }
+        listed.forEach(range -> stored.addRanges(range.value().toProto(range.first(), range.end())));
+        return stored.build();
+    }
+
+    void leaveLevel1() {
+        isLevel1 = false;
+    }
+
+    boolean isLevel1() {
+        return isLevel1;
     }
 
     /** The principal for whose share of the heap the queue counts; empty for none. */
@@ -111,28 +97,40 @@ final class QueueState {
         return copied;
     }
 
-    /** The dead records that are no longer listed. */
+    /** The dead records that were dropped from the list at level 1. */
     long unlisted() {
         return unlisted;
     }
 
-    /** The offsets that were deleted from the log before they were finished. */
+    /** The offsets that were deleted from the log while they were unfinished or dead. */
     long deleted() {
         return deleted;
     }
 
-    Ranges<Progress> unfinished() {
-        return unfinished;
+    /** The unfinished records that workers hold. */
+    Ranges<Progress> held() {
+        return held;
     }
 
-    Ranges<Progress> dead() {
+    /** The other unfinished records below {@link #next}, whether they are due or delayed. */
+    PackedRanges waiting() {
+        return waiting;
+    }
+
+    PackedRanges dead() {
         return dead;
     }
 
     long heapBytes() {
         return QUEUE_BYTES
                 + 4L * name.length()
-                + (long) RANGE_BYTES * (unfinished.all().size() + dead.all().size());
+                + (long) HELD_RANGE_BYTES * held.all().size()
+                + packedHeapBytes();
+    }
+
+    /** The heap of the waiting and dead records, with the leader's copy. */
+    long packedHeapBytes() {
+        return 2 * (waiting.heapBytes() + dead.heapBytes());
     }
 
     void raiseVersion(long to) {
@@ -151,26 +149,38 @@ final class QueueState {
         }
         next = Math.max(next, end);
         copied = false;
-        unfinished.remove(first, end);
-        long wasDead = dead.remove(first, end);
-        var progress =
-                new Progress(range.getStatus(), range.getDeliveries(), range.getRetries(), range.getNotBeforeMs());
+        long wasDead = 0;
+        // Most changes end a delivery, and need not decode a page.
+        if (held.remove(first, end) < end - first) {
+            waiting.remove(first, end);
+            wasDead = dead.remove(first, end);
+        }
+        Progress progress = Progress.of(range);
         switch (range.getStatus()) {
-            case UNFINISHED -> unfinished.put(first, end, progress);
+            case UNFINISHED -> {
+                if (progress.isHeld()) {
+                    held.put(first, end, progress);
+                } else {
+                    waiting.put(first, end, progress);
+                }
+            }
             case REJECTED, EXHAUSTED -> dead.put(first, end, progress);
             case UNLISTED -> unlisted += wasDead;
             case FINISHED, UNRECOGNIZED -> {}
         }
-        while (dead.all().size() > MAX_DEAD_RANGES) {
-            Range<Progress> oldest = dead.all().iterator().next();
-            unlisted += dead.remove(oldest.first(), oldest.end());
+        while (isLevel1 && dead.rangeCount() > LEVEL_1_DEAD_RANGES) {
+            unlisted += dead.remove(
+                    0, dead.within(0, next).findFirst().orElseThrow().end());
         }
     }
 
-    /** Forgets the records below the log start offset. */
+    /** Forgets the records below the log start offset, and counts those that were not finished. */
     void advanceLogStart(long offset) {
-        deleted += unfinished.remove(0, offset) + Math.max(0, offset - next);
-        dead.remove(0, offset);
+        long wasDead = dead.remove(0, offset);
+        deleted += held.remove(0, offset)
+                + waiting.remove(0, offset)
+                + Math.max(0, offset - next)
+                + (isLevel1 ? 0 : wasDead);
         next = Math.max(next, offset);
     }
 }

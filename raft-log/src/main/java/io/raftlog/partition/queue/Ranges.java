@@ -17,9 +17,20 @@ final class Ranges<V> {
         long size() {
             return end - first;
         }
+
+        /** The part within these offsets. It ends before it begins if they do not overlap. */
+        Range<V> cutTo(long from, long to) {
+            return from <= first && end <= to ? this : new Range<>(Math.max(from, first), Math.min(to, end), value);
+        }
     }
 
     private final NavigableMap<Long, Range<V>> byFirst = new TreeMap<>();
+    private long recordCount;
+
+    /** How many offsets have a value. */
+    long recordCount() {
+        return recordCount;
+    }
 
     /** All ranges, in ascending order. */
     Collection<Range<V>> all() {
@@ -29,7 +40,7 @@ final class Ranges<V> {
     /** The ranges that overlap these offsets, cut to them. */
     List<Range<V>> within(long first, long end) {
         return overlapping(first, end).stream()
-                .map(range -> new Range<>(Math.max(first, range.first()), Math.min(end, range.end()), range.value()))
+                .map(range -> range.cutTo(first, end))
                 .toList();
     }
 
@@ -44,6 +55,7 @@ final class Ranges<V> {
 
     void put(long first, long end, V value) {
         remove(first, end);
+        recordCount += end - first;
         long from = first;
         long to = end;
         for (Range<V> neighbor : overlapping(first - 1, end + 1)) {
@@ -65,6 +77,7 @@ final class Ranges<V> {
             add(end, range.end(), range.value());
             removed += Math.min(end, range.end()) - Math.max(first, range.first());
         }
+        recordCount -= removed;
         return removed;
     }
 

@@ -6,11 +6,10 @@ import io.raftlog.partition.queue.Acquisition.Delivery;
 import io.raftlog.partition.queue.Demand.LastDelivery;
 import io.raftlog.partition.queue.QueueReader.Batch;
 import io.raftlog.partition.queue.QueueReader.Run;
-import io.raftlog.protocol.v1.DeadRange;
 import io.raftlog.protocol.v1.QueueCounts;
+import io.raftlog.protocol.v1.RetryDeadRecordsResponse;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.LongStream;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -18,118 +17,133 @@ import net.jqwik.api.Property;
 /** Compares a queue with a model that has one entry for each offset, and a follower's state with the leader's. */
 class QueueProperties {
     private static final int STEPS = 150;
+    private static final Worker A = QueueSimulation.A;
+
+    /** The examples drive this queue themselves, without the model. */
+    private final QueueSimulation run = new QueueSimulation(1);
+
+    QueueProperties() {
+        run.raiseLevel();
+        run.queue.advance(new QueuePolicy(100, 100, 5, 1_000, 0), 0);
+    }
 
     @Property(tries = 500)
     void aQueueDoesWhatTheModelAllows(@ForAll long seed) {
-        var run = new QueueSimulation(seed);
+        var simulation = new QueueSimulation(seed);
         for (int step = 0; step < STEPS; step++) {
-            run.step();
+            simulation.step();
         }
-        run.drain();
+        simulation.drain();
     }
 
     @Example
     void aGapOfBillionsOfOffsetsIsOneStep() {
-        var run = new QueueSimulation(1);
         long far = 1L << 40;
         var reader = new Reader(List.of(
                 new Batch(far, 0, List.of()), new Batch(far + 1, 0, List.of(new Run(far, far + 1)))));
-        assertThat(run.queue
-                        .acquire(
-                                new Demand("a", 10, false, LastDelivery.PREFERRED),
-                                new QueuePolicy(100, 5, 10, 0),
-                                reader,
-                                10_000)
-                        .deliveries())
-                .containsExactly(new Delivery(far, far + 1, 1, 0));
+
+        assertThat(acquire(A, 10, reader)).containsExactly(new Delivery(far, far + 1, 1, 0));
     }
 
     @Example
     void aTimestampInTheFutureDelaysOnlyItsOwnBatch() {
-        var run = new QueueSimulation(1);
-        var policy = new QueuePolicy(100_000, 5, 10, 100);
+        var policy = new QueuePolicy(100_000, 100_000, 5, 10, 100);
         var reader = new Reader(
                 List.of(new Batch(1, 9_000, List.of(new Run(0, 1))), new Batch(2, 0, List.of(new Run(1, 2)))));
-        var demand = new Demand("a", 10, false, LastDelivery.PREFERRED);
 
-        assertThat(run.queue.acquire(demand, policy, reader, 1_000).deliveries())
-                .containsExactly(new Delivery(1, 2, 1, 0));
-        assertThat(run.queue.acquire(demand, policy, reader, 9_099).deliveries())
-                .isEmpty();
-        assertThat(run.queue.acquire(demand, policy, reader, 9_100).deliveries())
-                .containsExactly(new Delivery(0, 1, 1, 0));
-    }
-
-    @Example
-    void batchesFromTheFutureAreSetAsideOnlyUpToTheLimitOfUnfinishedRecords() {
-        var run = new QueueSimulation(1);
-        var reader = new Reader(LongStream.range(0, 10)
-                .mapToObj(offset ->
-                        new Batch(offset + 1, Long.MAX_VALUE - 1_000 * offset, List.of(new Run(offset, offset + 1))))
-                .toList());
-
-        Acquisition got = run.queue.acquire(
-                new Demand("a", 10, false, LastDelivery.PREFERRED), new QueuePolicy(100, 5, 3, 100), reader, 1_000);
-
-        assertThat(got.dueMs()).isEqualTo(1_100);
-        assertThat(run.follower.toProto().getQueues(0).getRangesCount()).isEqualTo(3);
-    }
-
-    @Example
-    void aRetriedDeadRecordThatLacksRoomDoesNotHoldUpARedelivery() {
-        var run = new QueueSimulation(1);
-        var reader = new Reader(List.of(new Batch(3, 0, List.of(new Run(0, 3)))));
-        var demand = new Demand("a", 3, false, LastDelivery.NEVER);
-        var policy = new QueuePolicy(100, 5, 3, 0);
-        run.queue.acquire(demand, policy, reader, 0);
-        run.queue.acknowledge("a", List.of(new Acknowledgement(0, 2, Acknowledgement.Type.REJECT, 1, 0)), policy, 0);
-        run.queue.retryDead(0, 2);
-
-        assertThat(run.queue
-                        .acquire(demand, new QueuePolicy(100, 5, 2, 0), reader, 100)
-                        .deliveries())
-                .containsExactly(new Delivery(0, 1, 1, 0), new Delivery(2, 3, 2, 0));
+        run.queue.advance(policy, 1_000);
+        assertThat(acquire(A, 10, reader)).containsExactly(new Delivery(1, 2, 1, 0));
+        run.queue.advance(policy, 9_099);
+        assertThat(acquire(A, 10, reader)).isEmpty();
+        run.queue.advance(policy, 9_100);
+        assertThat(acquire(A, 10, reader)).containsExactly(new Delivery(0, 1, 1, 0));
     }
 
     @Example
     void aDelayThatIsSetLaterDoesNotApplyToADeliveredRecord() {
-        var run = new QueueSimulation(1);
         var reader = new Reader(List.of(new Batch(1, 9_000, List.of(new Run(0, 1)))));
-        var demand = new Demand("a", 1, false, LastDelivery.NEVER);
-        run.queue.acquire(demand, new QueuePolicy(100, 5, 10, 0), reader, 0);
+        acquire(A, 1, reader);
 
-        assertThat(run.queue
-                        .acquire(demand, new QueuePolicy(100, 5, 10, 50), reader, 100)
-                        .deliveries())
-                .containsExactly(new Delivery(0, 1, 2, 0));
+        run.queue.advance(new QueuePolicy(100, 100, 5, 10, 50), 100);
+
+        assertThat(acquire(A, 1, reader)).containsExactly(new Delivery(0, 1, 2, 0));
     }
 
     @Example
-    void toFreeHeapAllButTheNewestDeadRangesAreOnlyCounted() {
-        var run = new QueueSimulation(1);
-        var policy = new QueuePolicy(100, 5, 1_000, 0);
-        var reader = new Reader(List.of(new Batch(300, 0, List.of(new Run(0, 300)))));
-        run.queue.acquire(new Demand("a", 300, false, LastDelivery.NEVER), policy, reader, 0);
-        run.queue.acknowledge(
-                "a",
-                LongStream.range(0, 300)
-                        .mapToObj(offset -> new Acknowledgement(
-                                offset,
-                                offset + 1,
-                                offset % 2 == 0 ? Acknowledgement.Type.REJECT : Acknowledgement.Type.ACCEPT,
-                                1,
-                                0))
-                        .toList(),
-                policy,
-                0);
+    void theFourthDeliveryOfABatchHasHalfOfIt() {
+        var kafka = new Worker("kafka", /* sessionBound= */ true);
+        for (int count = 1; count <= 3; count++) {
+            assertThat(acquire(kafka, 500, records(100))).containsExactly(new Delivery(0, 100, count, 0));
+            run.queue.release(kafka);
+        }
 
-        run.queue.unlistDead();
+        assertThat(acquire(kafka, 500, records(100))).containsExactly(new Delivery(0, 50, 4, 0));
+    }
 
-        assertThat(run.queue.dead()).hasSize(100).first().returns(100L, DeadRange::getFirstOffset);
-        assertThat(run.queue.status(policy, 300, 300, 0).getCounts())
-                .returns(150L, QueueCounts::getDead)
-                .returns(50L, QueueCounts::getUnlisted);
-        assertThat(run.follower.toProto()).isEqualTo(run.leader.toProto());
+    @Example
+    void scatteredFailuresTakeAFewBytesEachHoldUpNoOtherRecordAndCanAllBeRetried() {
+        int failures = 5_000;
+        Reader log = records(3 * failures + 1);
+        failScattered(failures, log);
+
+        assertThat(run.leader.get("jobs").heapBytes()).isLessThan(2 * failures * 8L);
+        assertThat(acquire(A, 10, log)).containsExactly(new Delivery(3L * failures, 3L * failures + 1, 1, 0));
+        assertThat(run.queue.status(Long.MAX_VALUE, log.endOffset(), false).getCounts())
+                .isEqualTo(QueueCounts.newBuilder()
+                        .setInFlight(1)
+                        .setDelayed(failures)
+                        .setDead(failures)
+                        .build());
+        long retried = 0;
+        long from = 0;
+        do {
+            assertThat(run.queue.dead(from).getRanges(0).getFirstOffset()).isEqualTo(3 * retried + 1);
+            RetryDeadRecordsResponse page = run.queue.retryDead(from, Long.MAX_VALUE);
+            retried += page.getRecords();
+            from = page.getNextOffset();
+        } while (from != 0);
+        assertThat(retried).isEqualTo(failures);
+        assertThat(new PartitionQueues(run.follower.toProto(), 0).toProto()).isEqualTo(run.leader.toProto());
+    }
+
+    @Example
+    void whileTheHeapIsShortAQueueSlowsDownThenStopsAndSaysSoButForgetsNothing() {
+        var demand = new Demand(A, 10, false, LastDelivery.NEVER);
+        Reader log = records(100_000);
+        assertThat(run.queue.acquire(demand, log, true).deliveries()).containsExactly(new Delivery(0, 1, 1, 0));
+        run.queue.release(A);
+
+        failScattered(10_000, log);
+
+        assertThat(run.queue.acquire(demand, log, true).deliveries()).isEmpty();
+        assertThat(run.queue.status(Long.MAX_VALUE, log.endOffset(), true).getCounts())
+                .returns(10_000L, QueueCounts::getDead)
+                .returns(QueueCounts.Limit.LIMIT_HEAP, QueueCounts::getLimit);
+        run.queue.retryDead(1, 2);
+        assertThat(run.queue.acquire(demand, log, true).deliveries()).containsExactly(new Delivery(1, 2, 1, 0));
+    }
+
+    /** Of each three records one waits for a retry, one dies, and one is finished. */
+    private void failScattered(int times, Reader log) {
+        for (long first = 0; first < 3L * times; first += 3) {
+            acquire(A, 3, log);
+            run.queue.acknowledge(
+                    A,
+                    List.of(
+                            new Acknowledgement(first, first + 1, Acknowledgement.Type.RELEASE, 0, 600_000 + first),
+                            new Acknowledgement(first + 1, first + 2, Acknowledgement.Type.REJECT, 0, 0),
+                            new Acknowledgement(first + 2, first + 3, Acknowledgement.Type.ACCEPT, 0, 0)));
+        }
+    }
+
+    private List<Delivery> acquire(Worker worker, int maxRecords, Reader reader) {
+        return run.queue
+                .acquire(new Demand(worker, maxRecords, false, LastDelivery.PREFERRED), reader, false)
+                .deliveries();
+    }
+
+    private static Reader records(long count) {
+        return new Reader(List.of(new Batch(count, 0, List.of(new Run(0, count)))));
     }
 
     private record Reader(List<Batch> log) implements QueueReader {

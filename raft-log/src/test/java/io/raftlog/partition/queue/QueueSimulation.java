@@ -28,7 +28,9 @@ import java.util.stream.LongStream;
  */
 final class QueueSimulation {
     private static final String QUEUE = "jobs";
-    private static final List<String> WORKERS = List.of("a", "b", "c");
+    static final Worker A = new Worker("a", /* sessionBound= */ false);
+    private static final List<Worker> WORKERS =
+            List.of(A, new Worker("b", /* sessionBound= */ false), new Worker("c", /* sessionBound= */ true));
     private static final String NOBODY = "";
     private static final String INHERITED = "a worker of an earlier leader";
 
@@ -50,6 +52,9 @@ final class QueueSimulation {
         Fate fate = Fate.OPEN;
         int deliveries;
         int retries;
+        int excused;
+        boolean sessionBound;
+        boolean released;
         long notBefore;
         String holder = NOBODY;
         long deadline;
@@ -81,7 +86,7 @@ final class QueueSimulation {
     }
 
     /** What a worker has acquired. It may acknowledge that at any later time, and more than once. */
-    private record Receipt(String worker, Delivery delivery) {}
+    private record Receipt(Worker worker, Delivery delivery) {}
 
     /** The log for one acquisition, which may read and keep only so many batches. */
     private final class Reader implements QueueReader {
@@ -149,7 +154,8 @@ final class QueueSimulation {
 
     private long deleted;
     private long now = 1_000;
-    private long electedAt;
+    private boolean isLevel1 = true;
+    private boolean prefersNew;
 
     QueueSimulation(long seed) {
         random = new SplittableRandom(seed);
@@ -162,7 +168,17 @@ final class QueueSimulation {
         failOver();
     }
 
+    void raiseLevel() {
+        QueueChange raise = QueueChange.newBuilder().setLevel(2).build();
+        leader.evolve(raise);
+        follower.evolve(raise);
+        isLevel1 = false;
+    }
+
     void step() {
+        if (oneIn(20)) {
+            raiseLevel();
+        }
         switch (oneIn(8) ? frequent : random.nextInt(32)) {
             case 0, 1, 2, 3 -> append();
             case 4, 5, 6, 7 -> now += 10L * random.nextInt(12);
@@ -192,7 +208,11 @@ final class QueueSimulation {
 
     private QueuePolicy anyPolicy() {
         return new QueuePolicy(
-                any(List.of(60, 100)), 2 + random.nextInt(2), any(List.of(1, 3, 6, 12, 40)), oneIn(2) ? 0 : 70);
+                any(List.of(60, 100)),
+                any(List.of(60, 140)),
+                2 + random.nextInt(4),
+                any(List.of(1, 3, 6, 12, 40)),
+                oneIn(2) ? 0 : 70);
     }
 
     private LastDelivery anyLastDelivery() {
@@ -221,7 +241,7 @@ final class QueueSimulation {
     }
 
     private int charged(Entry entry) {
-        return entry.deliveries - entry.retries;
+        return entry.deliveries - entry.retries - entry.excused;
     }
 
     private boolean isExhausted(Entry entry) {
@@ -232,17 +252,26 @@ final class QueueSimulation {
         return charged(entry) == policy.deliveryLimit() - 1;
     }
 
-    private long lockedUntil(Entry entry) {
-        return entry.holder.equals(INHERITED) && isExhausted(entry) ? electedAt + policy.lockMs() : entry.deadline;
+    private boolean isSuspect(Entry entry) {
+        return charged(entry) >= suspectCharge();
+    }
+
+    private int suspectCharge() {
+        return Math.max(2, (int) Math.ceil(policy.deliveryLimit() / 2.0));
+    }
+
+    private boolean isHeld(Entry entry) {
+        return entry.fate == Fate.OPEN && !entry.holder.equals(NOBODY);
     }
 
     private long freeAt(Entry entry) {
-        return Math.max(lockedUntil(entry), entry.notBefore);
+        return Math.max(entry.deadline, entry.notBefore);
     }
 
     private int room() {
-        return policy.maxUnfinished()
-                - select(entry -> isUnfinished(entry) && entry.deliveries > 0).size();
+        return policy.maxLocks()
+                - select(entry -> isHeld(entry) && !entry.holder.equals(INHERITED))
+                        .size();
     }
 
     private int startOffset() {
@@ -287,7 +316,7 @@ final class QueueSimulation {
         follower.advanceLogStart(logStart);
         next = Math.max(next, logStart);
         for (Entry entry : model.subList(0, logStart)) {
-            deleted += entry.fate == Fate.OPEN ? 1 : 0;
+            deleted += entry.fate == Fate.OPEN || (entry.isDead() && !isLevel1) ? 1 : 0;
             entry.fate = Fate.DELETED;
         }
     }
@@ -302,47 +331,58 @@ final class QueueSimulation {
                         .setQueue(QUEUE)
                         .addRanges(range)
                         .build()),
+                policy,
                 now);
-        electedAt = now;
-        for (Entry entry : model) {
-            entry.lock(isUnfinished(entry) && entry.deliveries > 0 && entry.notBefore == 0 ? INHERITED : NOBODY, 0);
-        }
+        prefersNew = false;
+        select(this::isHeld).forEach(entry -> entry.lock(INHERITED, now + policy.lockMs(entry.sessionBound)));
     }
 
-    private void expire() {
-        select(entry -> isUnfinished(entry) && isExhausted(entry) && lockedUntil(entry) <= now)
+    /** Begins a request. */
+    private void advance() {
+        queue.advance(policy, now);
+        for (Entry entry : select(each -> isHeld(each) && each.deadline <= now)) {
+            entry.excused += entry.holder.equals(INHERITED) && entry.sessionBound ? 1 : 0;
+            release(entry);
+        }
+        select(entry -> isUnfinished(entry) && !isHeld(entry) && isExhausted(entry))
                 .forEach(entry -> entry.end(Fate.EXHAUSTED));
     }
 
-    private void disconnect(String worker) {
-        List<Entry> held = select(entry -> entry.holder.equals(worker));
-
-        boolean hadAny = queue.release(worker, policy, now);
-
-        // The queue forgets the locks of deleted records when it likes.
-        if (held.isEmpty() || held.stream().anyMatch(this::isUnfinished)) {
-            assertThat(hadAny).as("whether the worker had records").isEqualTo(!held.isEmpty());
+    private void release(Entry entry) {
+        entry.lock(NOBODY, 0);
+        entry.released = true;
+        entry.sessionBound = false;
+        if (isExhausted(entry)) {
+            entry.end(Fate.EXHAUSTED);
         }
-        held.forEach(entry -> entry.lock(NOBODY, 0));
-        expire();
+    }
+
+    private void disconnect(Worker worker) {
+        advance();
+        List<Entry> held = select(entry -> isHeld(entry) && entry.holder.equals(worker.id()));
+        assertThat(queue.release(worker)).as("whether the worker had records").isEqualTo(!held.isEmpty());
+        held.forEach(this::release);
     }
 
     private void retryDead() {
+        advance();
         long first = oneIn(2) ? 0 : anyOffset();
         long end = oneIn(2) ? Long.MAX_VALUE : anyOffset();
         List<Entry> dead = select(entry -> entry.isDead() && entry.offset >= first && entry.offset < end);
 
-        assertThat(queue.retryDead(first, end)).as("the retried records").isEqualTo(dead.size());
+        assertThat(queue.retryDead(first, end).getRecords())
+                .as("the retried records")
+                .isEqualTo(dead.size());
 
         dead.forEach(entry -> model.set(entry.offset, new Entry(entry.offset, entry.batch, entry.hasRecord)));
     }
 
     private void status(int dueOffset, int endOffset) {
-        expire();
+        advance();
         QueueCounts.Builder counts =
                 QueueCounts.newBuilder().setDead(select(Entry::isDead).size()).setDeleted(deleted);
         for (Entry entry : select(each -> each.fate == Fate.OPEN && each.offset < Math.max(next, endOffset))) {
-            if (lockedUntil(entry) > now) {
+            if (isHeld(entry)) {
                 counts.setInFlight(counts.getInFlight() + 1);
             } else if (entry.offset < next ? entry.notBefore > now : entry.offset >= dueOffset) {
                 counts.setDelayed(counts.getDelayed() + 1);
@@ -351,9 +391,15 @@ final class QueueSimulation {
             }
         }
 
-        assertThat(queue.status(policy, dueOffset, endOffset, now))
+        if (room() <= 0 && counts.getWaiting() > 0) {
+            counts.setLimit(QueueCounts.Limit.LIMIT_RECORD_LOCKS);
+        }
+        assertThat(queue.status(dueOffset, endOffset, /* heapIsShort= */ false))
                 .isEqualTo(QueueStatus.newBuilder()
                         .setStartOffset(startOffset())
+                        .setOldestOffset(select(Entry::isDead).stream()
+                                .mapToInt(entry -> entry.offset)
+                                .reduce(startOffset(), Math::min))
                         .setLogStartOffset(logStart)
                         .setEndOffset(endOffset)
                         .setCounts(counts)
@@ -363,30 +409,51 @@ final class QueueSimulation {
     /**
      * The records that a worker may get, the oldest first.
      *
-     * @param heldUntil when the young batch behind them is due; {@link Long#MAX_VALUE} if none holds the queue up
+     * @param wanted how many of them it gets
+     * @param dueMs when to ask again, if the offer ends at a young batch or leaves records out; else {@link Long#MAX_VALUE}
      */
-    private record Offer(List<Entry> records, long heldUntil) {}
+    private record Offer(List<Entry> records, int wanted, boolean wholeBatches, long dueMs) {}
 
-    /** Call this after the acquisition, whose state tells whether it could set a batch aside, and before {@link #pass}. */
-    private Offer offer(boolean alone, int endOffset) {
-        QueueState state = leader.get(QUEUE);
-        boolean maySetAside = state.unfinished().all().size() < policy.maxUnfinished();
+    private Offer offer(Demand demand, boolean alone, boolean skipsRetries, int endOffset) {
+        int room = Math.max(0, room());
+        List<Entry> free = select(each ->
+                isFree(each, endOffset) && isLast(each) == alone && room > 0 && !(skipsRetries && each.offset < next));
+        if (alone) {
+            return new Offer(withRecords(free), Math.min(1, demand.maxRecords()), false, Long.MAX_VALUE);
+        }
         List<Entry> records = new ArrayList<>();
-        int room = room();
-        for (Entry entry : select(each -> isFree(each, endOffset) && isLast(each) == alone)) {
-            if (entry.deliveries == 0 && room <= 0) {
-                continue;
+        long dueMs = skipsRetries ? now : Long.MAX_VALUE;
+        for (Entry entry : free) {
+            if (isSuspect(entry) && records.isEmpty()) {
+                List<Entry> suspects = free.stream()
+                        .dropWhile(each -> each.offset < entry.offset)
+                        .takeWhile(this::isSuspect)
+                        .toList();
+                int portion = Math.min(suspects.size(), Math.min(room, demand.maxRecords()));
+                for (int charge = suspectCharge(); charge <= charged(entry); charge++) {
+                    portion /= 2;
+                }
+
+                return new Offer(
+                        withRecords(suspects), Math.min(demand.maxRecords(), Math.max(1, portion)), false, now);
+            }
+            if (isSuspect(entry) || records.size() == room) {
+                break;
             }
             if (entry.offset >= next && isYoung(entry.batch)) {
-                if (!isFromTheFuture(entry.batch) || !(maySetAside || entry.offset < state.next())) {
-                    return new Offer(records, Math.min(entry.batch.timestamp(), now) + policy.delayMs());
+                if (!isFromTheFuture(entry.batch)) {
+                    dueMs = Math.min(dueMs, Math.min(entry.batch.timestamp(), now) + policy.delayMs());
+                    break;
                 }
             } else if (entry.hasRecord) {
                 records.add(entry);
-                room -= entry.deliveries == 0 ? 1 : 0;
             }
         }
-        return new Offer(records, Long.MAX_VALUE);
+        return new Offer(records, demand.maxRecords(), demand.wholeBatches(), dueMs);
+    }
+
+    private static List<Entry> withRecords(List<Entry> entries) {
+        return entries.stream().filter(entry -> entry.hasRecord).toList();
     }
 
     private boolean isFree(Entry entry, int endOffset) {
@@ -404,38 +471,48 @@ final class QueueSimulation {
     }
 
     private Acquisition acquire(Demand demand, Reader reader) {
-        expire();
-        boolean lastWaits = !select(entry -> isFree(entry, reader.endOffset) && isLast(entry))
-                .isEmpty();
+        advance();
+        int room = room();
+        boolean lastWaits = room > 0
+                && !select(entry -> isFree(entry, reader.endOffset) && isLast(entry))
+                        .isEmpty();
         boolean alone = demand.lastDelivery() == LastDelivery.ONLY
                 || (demand.lastDelivery() == LastDelivery.PREFERRED && lastWaits);
-        int wanted = alone ? Math.min(1, demand.maxRecords()) : demand.maxRecords();
+        boolean takesTurn = !alone && room > 0 && demand.maxRecords() > 0;
+        boolean skipsRetries = takesTurn && prefersNew && next < reader.endOffset;
+        Offer offer = offer(demand, alone, skipsRetries, reader.endOffset);
 
-        Acquisition got = queue.acquire(demand, policy, reader, now);
+        Acquisition got = queue.acquire(demand, reader, /* heapIsShort= */ false);
 
-        Offer offer = offer(alone, reader.endOffset);
         List<Entry> taken = got.deliveries().stream()
                 .flatMap(delivery -> model.subList((int) delivery.first(), (int) delivery.end()).stream())
                 .toList();
-        checkTaken(taken, offer.records(), wanted, demand.wholeBatches() && !alone, reader);
-        long dueMs = pass(taken, reader.endOffset);
-        int lastTaken = taken.isEmpty() ? 0 : taken.get(taken.size() - 1).offset;
+        checkTaken(taken, offer.records(), offer.wanted(), offer.wholeBatches(), reader);
+        if (takesTurn) {
+            prefersNew = taken.stream().anyMatch(entry -> entry.offset < next && !entry.released && !isSuspect(entry));
+        }
+        pass(taken, reader.endOffset);
+        int lastTaken = taken.isEmpty() || skipsRetries ? 0 : taken.get(taken.size() - 1).offset;
         assertThat(select(entry ->
                         isFree(entry, lastTaken) && !entry.hasRecord && entry.deliveries > 0 && isLast(entry) == alone))
                 .as("the compacted records that were passed, and are not finished")
                 .isEmpty();
-        if (reader.hasReadEnough || (alone && lastWaits && taken.isEmpty())) {
-            dueMs = now;
-        } else if (!reader.isFull && offer.records().size() < Math.max(1, wanted)) {
-            dueMs = Math.min(dueMs, offer.heldUntil());
-        }
         List<Delivery> deliveries = deliver(taken, demand.worker());
         assertThat(got.deliveries()).as("the delivery counts and their ranges").isEqualTo(deliveries);
         boolean available =
                 reader.hasReadEnough ? !taken.isEmpty() : !offer.records().isEmpty();
         assertThat(got)
-                .isEqualTo(
-                        new Acquisition(deliveries, available, alone && !taken.isEmpty(), lastWaits && !alone, dueMs));
+                .isEqualTo(new Acquisition(
+                        deliveries, available, alone && !taken.isEmpty(), lastWaits && !alone, got.dueMs()));
+        if (!available) {
+            long dueMs = select(entry -> isUnfinished(entry) && (isHeld(entry) || room > 0)).stream()
+                    .mapToLong(this::freeAt)
+                    .filter(time -> time > now)
+                    .reduce(reader.hasReadEnough || (alone && lastWaits) ? now : offer.dueMs(), Math::min);
+            assertThat(got.dueMs())
+                    .as("a worker neither oversleeps nor spins")
+                    .isBetween(Math.min(dueMs, now + 1), dueMs);
+        }
         return got;
     }
 
@@ -469,9 +546,9 @@ final class QueueSimulation {
 
     /**
      * Follows the queue past the offsets that it has not delivered: it may finish those without a record, and set a batch from the
-     * future aside. Returns the earliest end of a lock or a delay.
+     * future aside.
      */
-    private long pass(List<Entry> taken, int endOffset) {
+    private void pass(List<Entry> taken, int endOffset) {
         QueueState state = leader.get(QUEUE);
         for (Entry entry : select(each -> isFree(each, endOffset) && each.offset < state.next())) {
             if (entry.offset >= next && isFromTheFuture(entry.batch)) {
@@ -480,27 +557,24 @@ final class QueueSimulation {
                 assertThat(entry.offset < next || taken.contains(entry))
                         .as("a record is not passed")
                         .isTrue();
-            } else if (state.unfinished()
+            } else if (state.waiting()
                     .within(entry.offset, entry.offset + 1L)
+                    .findAny()
                     .isEmpty()) {
                 entry.end(Fate.FINISHED);
             }
         }
         next = Math.max(next, (int) state.next());
-        return select(this::isUnfinished).stream()
-                .mapToLong(this::freeAt)
-                .filter(time -> time > now)
-                .min()
-                .orElse(Long.MAX_VALUE);
     }
 
     /** Locks the records, and returns their deliveries in as few ranges as possible. */
-    private List<Delivery> deliver(List<Entry> taken, String worker) {
+    private List<Delivery> deliver(List<Entry> taken, Worker worker) {
         List<Delivery> deliveries = new ArrayList<>();
         for (Entry entry : taken) {
             entry.deliveries++;
             entry.notBefore = 0;
-            entry.lock(worker, now + policy.lockMs());
+            entry.sessionBound = worker.sessionBound() && !isLevel1;
+            lock(entry, worker);
             long first = entry.offset;
             if (!deliveries.isEmpty()) {
                 Delivery last = deliveries.get(deliveries.size() - 1);
@@ -514,13 +588,18 @@ final class QueueSimulation {
         return deliveries;
     }
 
+    private void lock(Entry entry, Worker worker) {
+        entry.released = false;
+        entry.lock(worker.id(), now + policy.lockMs(worker.sessionBound()));
+    }
+
     /** Most requests are about recent deliveries. Others are late or repeated, come from another worker, or name any offsets. */
     private void acknowledge() {
         if (receipts.isEmpty()) {
             return;
         }
         List<Receipt> recent = receipts.subList(oneIn(5) ? 0 : Math.max(0, receipts.size() - 3), receipts.size());
-        String worker = any(recent).worker();
+        Worker worker = any(recent).worker();
         List<Receipt> own =
                 recent.stream().filter(each -> each.worker().equals(worker)).toList();
         List<Acknowledgement> all = new ArrayList<>();
@@ -545,14 +624,15 @@ final class QueueSimulation {
                 oneIn(4) ? 50 : 0);
     }
 
-    private void acknowledge(String worker, List<Acknowledgement> all) {
+    private void acknowledge(Worker worker, List<Acknowledgement> all) {
+        advance();
         Optional<ErrorCode> expected = refusalOf(worker, all);
         boolean wakes = room() <= 0 || all.stream().anyMatch(each -> each.type() == Acknowledgement.Type.RELEASE);
         Optional<ErrorCode> refusal = Optional.empty();
         boolean woke = false;
 
         try {
-            woke = queue.acknowledge(worker, all, policy, now);
+            woke = queue.acknowledge(worker, all);
         } catch (QueueRefusedException e) {
             refusal = Optional.of(e.refusal().code());
         }
@@ -570,7 +650,7 @@ final class QueueSimulation {
         return model.subList((int) acknowledgement.first(), (int) acknowledgement.end());
     }
 
-    private Optional<ErrorCode> refusalOf(String worker, List<Acknowledgement> all) {
+    private Optional<ErrorCode> refusalOf(Worker worker, List<Acknowledgement> all) {
         Set<Entry> named = new HashSet<>();
         for (Acknowledgement each : all) {
             if (each.first() < 0 || each.end() <= each.first() || each.end() > next) {
@@ -583,7 +663,7 @@ final class QueueSimulation {
         return Optional.empty();
     }
 
-    private boolean allows(String worker, Acknowledgement sent, Entry entry) {
+    private boolean allows(Worker worker, Acknowledgement sent, Entry entry) {
         if (entry.fate != Fate.OPEN) {
             return switch (sent.type()) {
                 case ACCEPT -> !entry.isDead();
@@ -591,23 +671,25 @@ final class QueueSimulation {
                 case RELEASE, RENEW -> entry.offset < startOffset();
             };
         }
+        if (!isHeld(entry)) {
+            return entry.released && entry.deliveries == sent.deliveries();
+        }
         return entry.holder.equals(INHERITED)
                 ? entry.deliveries == Math.max(1, sent.deliveries())
-                : entry.holder.equals(worker) && (sent.deliveries() == 0 || sent.deliveries() == entry.deliveries);
+                : entry.holder.equals(worker.id()) && (sent.deliveries() == 0 || sent.deliveries() == entry.deliveries);
     }
 
-    private void apply(String worker, Acknowledgement sent, Entry entry) {
+    private void apply(Worker worker, Acknowledgement sent, Entry entry) {
         switch (sent.type()) {
             case ACCEPT -> entry.end(Fate.FINISHED);
             case REJECT -> entry.end(Fate.REJECTED);
-            case RENEW -> entry.lock(worker, now + policy.lockMs());
+            case RENEW -> lock(entry, worker);
             case RELEASE -> {
-                entry.lock(NOBODY, 0);
+                entry.retries += sent.delayMs() > 0 ? 1 : 0;
+                release(entry);
                 if (sent.delayMs() > 0) {
-                    entry.retries++;
+                    entry.released = false;
                     entry.notBefore = now + sent.delayMs();
-                } else if (isExhausted(entry)) {
-                    entry.end(Fate.EXHAUSTED);
                 }
             }
         }
@@ -615,12 +697,12 @@ final class QueueSimulation {
 
     /** Calls nothing that expires locks, because that would hide an operation which forgets to. */
     private void check() {
-        String worker = any(WORKERS);
+        String worker = any(WORKERS).id();
         assertThat(queue.isHeldBy(worker::equals, now))
                 .as("whether a worker has a lock")
                 .isEqualTo(model.stream()
                         .anyMatch(entry -> isUnfinished(entry) && entry.holder.equals(worker) && entry.deadline > now));
-        assertThat(queue.dead().stream()
+        assertThat(queue.dead(0).getRangesList().stream()
                         .flatMap(range -> LongStream.range(range.getFirstOffset(), range.getEndOffset())
                                 .mapToObj(offset -> new Dead(offset, range.getDeliveries(), range.getRejected())))
                         .toList())
@@ -635,12 +717,12 @@ final class QueueSimulation {
     /** Every record is finished in the end, or dead. */
     void drain() {
         now += 1_000;
-        var demand = new Demand("a", 5, false, LastDelivery.PREFERRED);
-        for (int left = model.size(); left > 0 && startOffset() < model.size(); left--) {
+        var demand = new Demand(A, 5, false, LastDelivery.PREFERRED);
+        for (int left = 3 * model.size(); left > 0 && startOffset() < model.size(); left--) {
             for (Delivery each : acquire(demand, new Reader(model.size(), Integer.MAX_VALUE, Integer.MAX_VALUE))
                     .deliveries()) {
                 acknowledge(
-                        "a",
+                        A,
                         List.of(new Acknowledgement(
                                 each.first(), each.end(), Acknowledgement.Type.ACCEPT, each.count(), 0)));
             }

@@ -318,21 +318,26 @@
 
 - subject: the assignment of a share group
   kafka: spreads the members over the partitions, at most once in `share.assignment.interval.ms`, which is 1,000
-  raftlog: gives every member all partitions of its topics, at once. The assignor is named `all`
-  reason: a record must not wait for a busy worker while another is idle
+  raftlog: assigns at once, and gives each of Kafka's consumers the partitions of as few leaders as possible. The SDK's workers get all partitions. The assignor is named `by-leader`
+  reason: the consumer fetches from all its leaders at once, and the locks of what it cannot begin would expire
   matches:
-    - {api: ShareGroupDescribe, field: 'groups\[[^]]*].assignorName', kafka: simple, raftlog: all}
+    - {api: ShareGroupDescribe, field: 'groups\[[^]]*].assignorName', kafka: simple, raftlog: by-leader}
     - {api: DescribeConfigs, field: '.*configs\[share.assignment.interval.ms].*value', kafka: '1000', raftlog: '0'}
 
 - subject: '`share.partition.max.record.locks`'
   kafka: bounds the distance from the oldest unfinished record
-  raftlog: bounds the number of unfinished records
+  raftlog: bounds the number of records in flight
   reason: a slow record holds up no other ([design](../design/queues.md))
 
 - subject: the last delivery of a record
-  kafka: may be beside other records
-  raftlog: is the only record that its worker holds
+  kafka: is alone in its partition's response, unless the delivery limit is 2
+  raftlog: is the only record that its worker holds, with any limit
   reason: a record that crashes its workers takes no other with it
+
+- subject: the records in flight when a partition's leader changes
+  kafka: delivers them again at once, with the same delivery count
+  raftlog: leaves them to their workers for one lock duration, and then delivers them with the next count. The lost delivery does not count towards the limit
+  reason: a job that is still running is not started a second time
 
 - subject: '`share.delivery.delay.ms`'
   kafka: has no such setting

@@ -1,7 +1,7 @@
 package io.raftlog.partition.queue;
 
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** The replacement code of the queues' mutants. */
 public final class QueueBugs {
@@ -11,11 +11,11 @@ public final class QueueBugs {
         return CompletableFuture.completedFuture(null);
     }
 
-    static <V> List<Ranges.Range<V>> noRanges(Ranges<V> ranges, long first, long end) {
-        return List.of();
+    static Stream<Ranges.Range<Progress>> noRanges(PackedRanges ranges, long first, long end) {
+        return Stream.empty();
     }
 
-    static QueueState.Progress deliveredOnce(QueueState.Progress progress) {
-        return new QueueState.Progress(progress.status(), 1, progress.retries(), 0);
+    static Progress deliveredOnce(Progress progress, boolean toSession) {
+        return new Progress(progress.status(), 1, progress.retries(), progress.excused(), toSession, 0);
     }
 }

@@ -131,12 +131,20 @@ public interface Admin {
     /** Deletes a group with its offsets and its history. Refused while it has members. */
     CompletableFuture<Void> deleteGroup(String groupId);
 
-    /** Lists the dead records of a queue in one partition, in ascending order. A partition keeps the newest 1,000 ranges. */
+    /** Lists all dead records of a queue in one partition, in ascending order. */
     CompletableFuture<List<DeadRecords>> deadRecords(String queue, TopicPartition partition);
 
     /**
-     * Gives dead records back to the workers of a queue, with a delivery count of 0. Completes with the number of those that were
-     * still dead.
+     * Lists the dead records of a queue in one partition from an offset on, in ascending order.
+     *
+     * @param maxRanges the result has at most this many elements
+     */
+    CompletableFuture<List<DeadRecords>> deadRecords(
+            String queue, TopicPartition partition, long firstOffset, int maxRanges);
+
+    /**
+     * Gives dead records back to the workers of a queue, with a delivery count of 0. The range may be any, and its other records
+     * stay as they are. Completes with the number of those that were dead. After a failure, some of them may have been retried.
      */
     CompletableFuture<Long> retryDeadRecords(String queue, DeadRecords records);
 

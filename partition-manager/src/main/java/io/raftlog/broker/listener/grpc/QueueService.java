@@ -28,9 +28,7 @@ import io.raftlog.protocol.v1.AcknowledgeRecordsResponse;
 import io.raftlog.protocol.v1.AcquireRecordsRequest;
 import io.raftlog.protocol.v1.AcquireRecordsResponse;
 import io.raftlog.protocol.v1.AcquiredPartition;
-import io.raftlog.protocol.v1.ListDeadRecordsResponse;
 import io.raftlog.protocol.v1.QueuesGrpc;
-import io.raftlog.protocol.v1.RetryDeadRecordsResponse;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -100,23 +98,18 @@ final class QueueService {
                         DESCRIBE.group(request.getQueue()),
                         DESCRIBE.topic(
                                 Protos.partitionId(request.getPartition()).topicId())),
-                (caller, request) -> queues.dead(request.getQueue(), Protos.partitionId(request.getPartition()))
-                        .thenApply(ranges -> ListDeadRecordsResponse.newBuilder()
-                                .addAllRanges(ranges)
-                                .build()));
+                (caller, request) -> queues.dead(
+                        request.getQueue(), Protos.partitionId(request.getPartition()), request.getFirstOffset()));
         endpoints.unary(
                 QueuesGrpc.getRetryDeadRecordsMethod(),
                 request -> List.of(
                         READ.offsetReset(request.getQueue()),
                         READ.topic(Protos.partitionId(request.getPartition()).topicId())),
                 (caller, request) -> queues.retryDead(
-                                request.getQueue(),
-                                Protos.partitionId(request.getPartition()),
-                                request.getFirstOffset(),
-                                request.getEndOffset())
-                        .thenApply(records -> RetryDeadRecordsResponse.newBuilder()
-                                .setRecords(records)
-                                .build()));
+                        request.getQueue(),
+                        Protos.partitionId(request.getPartition()),
+                        request.getFirstOffset(),
+                        request.getEndOffset()));
     }
 
     private QueueWorker worker(Caller caller, String queue, ByteString memberId) {
@@ -190,7 +183,7 @@ final class QueueService {
 
     private AcquireRecordsResponse response(String queue, AcquireReply reply) {
         var response = AcquireRecordsResponse.newBuilder()
-                .setLockMs(queues.settings(queue).sdk().lockMs())
+                .setLockMs(queues.settings(queue).policy().lockMs())
                 .setAvailable(reply.available())
                 .setWantsIdle(reply.wantsIdle());
         reply.failures()

@@ -316,7 +316,7 @@ final class ShareFetchRequests {
     }
 
     private int lockMs(String groupId) {
-        return (int) queues.settings(groupId).kafka().lockMs();
+        return (int) queues.settings(groupId).policy().sessionLockMs();
     }
 
     /** Names the leader after NOT_LEADER_OR_FOLLOWER (KIP-951), or -1 if it is unknown. */

@@ -28,8 +28,18 @@ tests:
   - {series: 'raftlog_mirror_stopped_partitions{cluster="prod",topic="orders",node="2"}', values: '0x8 2x72'}
   - {series: 'raftlog_queue_records{cluster="prod",group="jobs",topic="uploads",state="dead",node="2"}', values: '3x20 4x60'}
   - {series: 'raftlog_queue_deleted_records{cluster="prod",group="jobs",topic="uploads",node="2"}', values: '0x20 9x60'}
+  - {series: 'raftlog_queue_retention_ratio{cluster="prod",group="jobs",topic="uploads",node="2"}', values: '0.5x20 0.8x60'}
+  - {series: 'raftlog_queue_limited{cluster="prod",group="jobs",topic="uploads",node="2"}', values: '0x8 1x72'}
   alert_rule_test:
   - {eval_time: 4m, alertname: RaftlogQueueHasDeadRecords}
+  - {eval_time: 4m, alertname: RaftlogQueueNearsRetention}
+  - eval_time: 10m
+    alertname: RaftlogQueueNearsRetention
+    exp_alerts: [{exp_labels: {severity: critical, cluster: prod, group: jobs, topic: uploads}, exp_annotations: {summary: "retention will delete records of uploads that are unfinished or dead in the queue jobs", run: "raftlog group describe jobs"}}]
+  - {eval_time: 10m, alertname: RaftlogQueueAtLimit}
+  - eval_time: 19m
+    alertname: RaftlogQueueAtLimit
+    exp_alerts: [{exp_labels: {severity: warning, cluster: prod, group: jobs, topic: uploads}, exp_annotations: {summary: "a limit holds back records of uploads in the queue jobs", run: "raftlog group describe jobs"}}]
   - eval_time: 10m
     alertname: RaftlogQueueHasDeadRecords
     exp_alerts: [{exp_labels: {severity: warning, cluster: prod, group: jobs}, exp_annotations: {summary: "records of the queue jobs have died", run: "raftlog group dead jobs"}}]

@@ -193,7 +193,13 @@ final class GroupDescriptions {
                         counts.getDelayed(),
                         counts.getDead(),
                         counts.getUnlisted(),
-                        counts.getDeleted()))
+                        counts.getDeleted(),
+                        switch (counts.getLimit()) {
+                            case LIMIT_RECORD_LOCKS -> QueueCounts.Limit.RECORD_LOCKS;
+                            case LIMIT_HEAP -> QueueCounts.Limit.HEAP;
+                            case LIMIT_UNSPECIFIED, UNRECOGNIZED -> QueueCounts.Limit.NONE;
+                        },
+                        counts.getRetentionPercent()))
                 : Optional.empty();
     }
 

@@ -52,16 +52,12 @@ import io.raftlog.protocol.v1.GetGroupLagRequest;
 import io.raftlog.protocol.v1.GetNodeStatusRequest;
 import io.raftlog.protocol.v1.GetTopicDefaultsRequest;
 import io.raftlog.protocol.v1.GroupsGrpc;
-import io.raftlog.protocol.v1.ListDeadRecordsRequest;
 import io.raftlog.protocol.v1.ListGroupsRequest;
 import io.raftlog.protocol.v1.ListTransactionsRequest;
-import io.raftlog.protocol.v1.QueuesGrpc;
 import io.raftlog.protocol.v1.RaiseLevelRequest;
 import io.raftlog.protocol.v1.RaiseLevelResponse;
 import io.raftlog.protocol.v1.ResetOffsetsRequest;
 import io.raftlog.protocol.v1.ResetPlan;
-import io.raftlog.protocol.v1.RetryDeadRecordsRequest;
-import io.raftlog.protocol.v1.RetryDeadRecordsResponse;
 import io.raftlog.protocol.v1.SkipLostRecordsRequest;
 import io.raftlog.protocol.v1.TopicDefaultsResponse;
 import io.raftlog.protocol.v1.TopicInfo;
@@ -472,40 +468,18 @@ public final class RoutedAdmin implements Admin {
 
     @Override
     public CompletableFuture<List<DeadRecords>> deadRecords(String queue, TopicPartition partition) {
-        return forApplications(router.metadata().topicOf(partition).thenCompose(topic -> {
-            var id = new PartitionId(topic.id(), partition.partition());
-            return router.callLeader(
-                    id,
-                    QueuesGrpc.getListDeadRecordsMethod(),
-                    ListDeadRecordsRequest.newBuilder()
-                            .setQueue(queue)
-                            .setPartition(ClientWire.encode(id))
-                            .build(),
-                    response -> response.getRangesList().stream()
-                            .map(range -> new DeadRecords(
-                                    partition,
-                                    id.topicId(),
-                                    range.getFirstOffset(),
-                                    range.getEndOffset(),
-                                    range.getDeliveries(),
-                                    range.getRejected()))
-                            .toList());
-        }));
+        return deadRecords(queue, partition, 0, Integer.MAX_VALUE);
+    }
+
+    @Override
+    public CompletableFuture<List<DeadRecords>> deadRecords(
+            String queue, TopicPartition partition, long firstOffset, int maxRanges) {
+        return forApplications(new DeadRecordCalls(router, queue).list(partition, firstOffset, maxRanges));
     }
 
     @Override
     public CompletableFuture<Long> retryDeadRecords(String queue, DeadRecords records) {
-        var id = new PartitionId(records.topicId(), records.partition().partition());
-        return forApplications(router.callLeader(
-                id,
-                QueuesGrpc.getRetryDeadRecordsMethod(),
-                RetryDeadRecordsRequest.newBuilder()
-                        .setQueue(queue)
-                        .setPartition(ClientWire.encode(id))
-                        .setFirstOffset(records.firstOffset())
-                        .setEndOffset(records.endOffset())
-                        .build(),
-                RetryDeadRecordsResponse::getRecords));
+        return forApplications(new DeadRecordCalls(router, queue).retry(records));
     }
 
     @Override

@@ -49,6 +49,9 @@ public record GroupView(
     /** A record whose processing takes longer than this counts as slow. */
     private static final Duration SLOW_THRESHOLD = Duration.ofSeconds(10);
 
+    /** The threshold of the alert RaftlogQueueNearsRetention. */
+    private static final int RETENTION_WARNING_PERCENT = 75;
+
     /**
      * The state of one partition.
      *
@@ -161,8 +164,7 @@ public record GroupView(
             return lag.problem();
         }
         if (lag.queue().isPresent()) {
-            long lost = lag.queue().get().deleted();
-            return lost > 0 ? Units.count(lost) + " records deleted before they were finished" : "ok";
+            return queueState(lag.queue().get());
         }
         long deleted = lag.committed().isPresent()
                 ? lag.firstOffset().orElse(0) - lag.committed().getAsLong()
@@ -185,6 +187,22 @@ public record GroupView(
         return "ok";
     }
 
+    private static String queueState(QueueCounts counts) {
+        List<String> problems = new ArrayList<>();
+        switch (counts.limit()) {
+            case RECORD_LOCKS -> problems.add("at the limit of records in flight");
+            case HEAP -> problems.add("at the limit of the heap");
+            case NONE -> {}
+        }
+        if (counts.retentionPercent() >= RETENTION_WARNING_PERCENT) {
+            problems.add(counts.retentionPercent() + " % of retention used");
+        }
+        if (counts.deleted() > 0) {
+            problems.add(Units.count(counts.deleted()) + " records deleted before they were finished");
+        }
+        return problems.isEmpty() ? "ok" : String.join("; ", problems);
+    }
+
     private static boolean isSlow(GroupLag.Partition lag) {
         return lag.inFlight()
                 .filter(record -> record.since().compareTo(SLOW_THRESHOLD) >= 0)
@@ -196,7 +214,24 @@ public record GroupView(
     }
 
     private static Diagnosis whyQueue(GroupDescription group, QueueCounts counts) {
-        return new Diagnosis(group.members().isEmpty() && counts.waiting() > 0 ? "no worker is running" : "");
+        if (group.members().isEmpty() && counts.waiting() > 0) {
+            return new Diagnosis("no worker is running");
+        }
+        if (counts.retentionPercent() >= RETENTION_WARNING_PERCENT) {
+            return new Diagnosis("retention will delete unfinished or dead records. Finish or retry them, or raise the"
+                    + " topic's retention.ms and retention.bytes");
+        }
+        return new Diagnosis(
+                switch (counts.limit()) {
+                    case RECORD_LOCKS ->
+                        "workers hold as many records as a partition allows. Raise it:  "
+                                + ShellCommand.of("group config", group.groupId())
+                                        .with("--set", "share.partition.max.record.locks=4000");
+                    case HEAP ->
+                        "failed records and producers have used up their share of the heap, so new records wait. Retry the dead"
+                                + " records, or raise the heap of every node";
+                    case NONE -> "";
+                });
     }
 
     private static Diagnosis why(GroupDescription group, GroupLag lag, Map<String, String> names) {

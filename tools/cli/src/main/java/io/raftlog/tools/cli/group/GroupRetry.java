@@ -1,8 +1,7 @@
 package io.raftlog.tools.cli.group;
 
-import io.raftlog.client.admin.DeadRecords;
-import io.raftlog.common.Futures;
 import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.group.DeadJobs;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import java.util.List;
@@ -14,7 +13,6 @@ import picocli.CommandLine.Option;
         name = "retry",
         description = "Give the dead records of a queue back to its workers. Counts them; --apply does it.")
 final class GroupRetry extends ChangingSubcommand {
-    private static final int MAX_IN_FLIGHT = 64;
 
     @Mixin
     DeadSelection selection = new DeadSelection();
@@ -27,17 +25,9 @@ final class GroupRetry extends ChangingSubcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        List<DeadRecords> ranges = selection.find(this);
-        List<Long> counts = apply
-                ? await(Futures.inBatches(
-                        ranges, MAX_IN_FLIGHT, range -> admin().retryDeadRecords(selection.queue, range)))
-                : ranges.stream().map(DeadRecords::count).toList();
-        output().print(
-                        new Retried(
-                                selection.queue,
-                                counts.stream().mapToLong(Long::longValue).sum(),
-                                apply),
-                        this::lines);
+        DeadJobs jobs = selection.find(this, client());
+        long count = jobs.count();
+        output().print(new Retried(selection.queue, apply ? jobs.retry() : count, apply), this::lines);
         return ExitCode.OK;
     }
 
@@ -47,6 +37,6 @@ final class GroupRetry extends ChangingSubcommand {
                 ? List.of("retried " + records)
                 : List.of(
                         "would retry " + records,
-                        "apply:  " + selection.command("group retry").with("--apply"));
+                        "apply:  " + selection.get().command("group retry").with("--apply"));
     }
 }

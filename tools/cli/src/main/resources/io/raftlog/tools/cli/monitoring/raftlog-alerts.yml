@@ -64,6 +64,15 @@ groups:
     expr: max by (cluster, group) (delta(raftlog_queue_records{state="dead"}[30m])) > 0
     labels: {severity: warning}
     annotations: {summary: "records of the queue {{ $labels.group }} have died", run: "raftlog group dead {{ $labels.group }}"}
+  - alert: RaftlogQueueNearsRetention
+    expr: max by (cluster, group, topic) (raftlog_queue_retention_ratio) >= 0.75
+    labels: {severity: critical}
+    annotations: {summary: "retention will delete records of {{ $labels.topic }} that are unfinished or dead in the queue {{ $labels.group }}", run: "raftlog group describe {{ $labels.group }}"}
+  - alert: RaftlogQueueAtLimit
+    expr: max by (cluster, group, topic) (raftlog_queue_limited) > 0
+    for: 15m
+    labels: {severity: warning}
+    annotations: {summary: "a limit holds back records of {{ $labels.topic }} in the queue {{ $labels.group }}", run: "raftlog group describe {{ $labels.group }}"}
   - alert: RaftlogQueueLosesRecords
     expr: max by (cluster, group, topic) (delta(raftlog_queue_deleted_records[30m])) > 0
     labels: {severity: critical}
