@@ -20,7 +20,7 @@
   @endif
   @if(queue != null && queue.dead() > 0)
     <div class="callout warn">
-      <p><strong>The queue has dead records.</strong> See them with <code>${view.command("group dead")}</code>, and retry them with <code>${view.command("group retry")}</code>.</p>
+      <p><strong>The queue has dead records.</strong> @if(view.access().includes(Access.RECORDS))<a href="${view.link("dead")}">See and retry them</a>.@else See them with <code>${view.command("group dead")}</code>, and retry them with <code>${view.command("group retry")}</code>.@endif</p>
     </div>
   @endif
   @if(queue != null)

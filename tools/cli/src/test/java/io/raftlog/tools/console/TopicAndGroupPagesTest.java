@@ -14,6 +14,7 @@ import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.admin.QueueCounts;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.common.Futures;
 import io.raftlog.model.MirrorReport;
@@ -22,6 +23,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Links;
+import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.nio.file.Path;
@@ -164,6 +166,47 @@ class TopicAndGroupPagesTest {
             plan.apply("confirm", plan.text().replaceAll(".*Type (\\S+) to confirm.*", "$1"));
         }
         assertThat(admin.listGroups().join()).extracting(GroupListing::groupId).doesNotContainAnyElementsOf(ids);
+    }
+
+    @Test
+    void deadRecordsAreListedWithTheirContentAndRetriedAloneOrTogether() throws Exception {
+        create("failing", 60);
+        Subscription worker = console.client
+                .consumer(Serdes.string(), Serdes.string())
+                .queue("failing")
+                .topics("failing")
+                .handle(
+                        record -> {
+                            throw new IOException("the service is down");
+                        },
+                        HandlerOptions.defaults().withRetryDelays());
+        try (worker) {
+            eventually().ignoreExceptions().until(() -> queueCounts("failing").dead() == 60);
+        }
+
+        assertThat(console.page("/groups/failing")).contains("href=\"/groups/failing/dead\"");
+        assertThat(console.page("/groups/failing/dead"))
+                .contains("/topics/failing/records/0/49", "topic=failing&amp;partition=0&amp;offset=50")
+                .doesNotContain("/topics/failing/records/0/50");
+        assertThat(text("/groups/failing/dead?topic=failing&partition=0&offset=50"))
+                .containsPattern("60 dead .* 50 1 rejected key value Retry .* 59 1 rejected")
+                .doesNotContain("Next");
+        assertThat(TestConsole.send(
+                                HttpRequest.newBuilder(URI.create(console.url(Access.STATUS) + "/groups/failing/dead")))
+                        .statusCode())
+                .isEqualTo(403);
+
+        console.post("/groups/failing/retry", "topic", "failing", "partition", "0", "offset", "7");
+        assertThat(queueCounts("failing")).isEqualTo(new QueueCounts(1, 0, 0, 59, 0, 0));
+        PlanForm plan = PlanForm.of(console, "/groups/failing/retry");
+        assertThat(plan.text()).contains("59 dead records");
+        plan.apply();
+        assertThat(queueCounts("failing")).isEqualTo(new QueueCounts(60, 0, 0, 0, 0, 0));
+        admin.deleteGroup("failing").join();
+    }
+
+    private static QueueCounts queueCounts(String queue) {
+        return admin.groupLag(queue).join().queue().orElseThrow();
     }
 
     @Test

@@ -29,6 +29,11 @@ public final class Records {
                         searches.around(request -> SearchPage.moreRows(request, decoder))),
                 Route.get(record, Access.RECORDS, searches.around(request -> RecordPage.show(request, decoder))),
                 Route.get(record + "/download", Access.RECORDS, searches.around(RecordPage::download)),
+                Route.get(
+                        "/groups/{group}/dead",
+                        Access.RECORDS,
+                        searches.around(request -> DeadPage.show(request, decoder))),
+                Route.post("/groups/{group}/retry", DeadPage::retry),
                 Route.get(records + "/new", Access.CHANGE, WritePage::show),
                 Route.post(records, writes.around(WritePage::write)),
                 Route.get(

@@ -19,8 +19,8 @@ import java.util.Locale;
  */
 public record Row(
         String link, OffsetRange offsets, String time, Rendered key, Rendered value, int headers, String skipped) {
-    private static final int KEY_BYTES = 80;
-    private static final int VALUE_BYTES = 300;
+    static final int KEY_BYTES = 80;
+    static final int VALUE_BYTES = 300;
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
