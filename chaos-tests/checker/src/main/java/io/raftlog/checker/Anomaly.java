@@ -45,6 +45,8 @@ public enum Anomaly {
     QUEUE_REDELIVERY("queue-redelivery", "a record came again, or died, after its acceptance was confirmed"),
     QUEUE_MISCOUNT("queue-miscount", "two deliveries of a record with the same count, or one beyond the limit"),
     QUEUE_LOSS("queue-loss", "a drained queue has a record that no worker accepted, and that is not dead"),
+    QUEUE_REPEAT("queue-repeat", "a job ran again although its run had not failed, and no fault explains it"),
+    QUEUE_SUM("queue-sum", "the counts of a queue and its finished records do not add up to the written ones"),
     METADATA_NONLINEARIZABLE("metadata-nonlinearizable", "the operations on a topic are not linearizable"),
     INT_POLL_SKIP("int-poll-skip", "records skipped within a poll"),
     INT_NONMONOTONIC_POLL("int-nonmonotonic-poll", "records out of order, or twice, within a poll"),

@@ -8,16 +8,24 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.Subscription;
 import io.raftlog.client.admin.Admin;
+import io.raftlog.client.admin.DeadRecords;
 import io.raftlog.client.admin.GroupLag;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** A worker of the queue, with raftlog's client. At the end it finishes all records, and lists the dead ones. */
+/** A worker of the queue, with raftlog's client. At the end it finishes all records, retries the dead ones, and finishes those. */
 public final class QueueWorkload implements WorkloadClient {
-    private static final int CONCURRENCY = 16;
+    private static final int CONCURRENCY = 32;
+
+    /** Longer than a lock, so that the worker must renew it. */
+    private static final Duration SLOW_JOB = Duration.ofSeconds(15);
+
+    private static final Duration COUNT_INTERVAL = Duration.ofSeconds(2);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /** Longer than the locks of the workers that have stopped. */
@@ -63,7 +71,13 @@ public final class QueueWorkload implements WorkloadClient {
             try (Subscription worker = start(client)) {
                 CompletableFuture<Void> stopped = worker.whenStopped();
                 while (!stop.requested() && !stopped.isDone()) {
-                    stop.await(POLL_INTERVAL);
+                    stop.await(COUNT_INTERVAL);
+                    // A fault may keep the coordinator from responding.
+                    client.admin()
+                            .groupLag(queue.name())
+                            .thenAccept(queue::counted)
+                            .exceptionally(failure -> null)
+                            .join();
                 }
                 stopped.getNow(null);
             }
@@ -76,8 +90,10 @@ public final class QueueWorkload implements WorkloadClient {
                 .topics(queue.topics().toArray(String[]::new))
                 .handle(
                         record -> {
-                            if (!queue.delivered(RaftlogLibrary.read(record), record.deliveryCount())) {
-                                throw new IOException("this job fails on purpose");
+                            switch (queue.delivered(RaftlogLibrary.read(record), record.deliveryCount())) {
+                                case SUCCEEDS -> {}
+                                case SUCCEEDS_SLOWLY -> Thread.sleep(SLOW_JOB.toMillis());
+                                case FAILS -> throw new IOException("this job fails on purpose");
                             }
                         },
                         HandlerOptions.defaults()
@@ -87,18 +103,38 @@ public final class QueueWorkload implements WorkloadClient {
 
     @Override
     public void finish() throws InterruptedException {
+        queue.endOutages();
         try (RaftlogClient client = RaftlogClient.connect(config)) {
-            Subscription worker = start(client);
-            GroupLag lag;
-            try (worker) {
-                lag = awaitDrained(client.admin());
+            for (DeadRecords dead : drain(client)) {
+                client.admin().retryDeadRecords(queue.name(), dead).join();
             }
-            queue.drained(lag.partitions().stream()
-                    .flatMap(each -> client.admin().deadRecords(queue.name(), each.partition()).join().stream())
-                    .toList());
+            drain(client);
         } finally {
             queue.flush();
         }
+    }
+
+    /** Returns for each partition with dead records a range that has them all. */
+    private List<DeadRecords> drain(RaftlogClient client) throws InterruptedException {
+        Subscription worker = start(client);
+        try (worker) {
+            queue.counted(awaitDrained(client.admin()));
+        }
+        GroupLag lag = client.admin().groupLag(queue.name()).join();
+        queue.counted(lag);
+        List<DeadRecords> dead = new ArrayList<>();
+        List<DeadRecords> spans = new ArrayList<>();
+        for (GroupLag.Partition each : lag.partitions()) {
+            List<DeadRecords> ranges =
+                    client.admin().deadRecords(queue.name(), each.partition()).join();
+            dead.addAll(ranges);
+            ranges.stream()
+                    .findFirst()
+                    .ifPresent(first -> spans.add(new DeadRecords(
+                            first.partition(), first.topicId(), first.firstOffset(), Long.MAX_VALUE, 0, false)));
+        }
+        queue.drained(dead);
+        return spans;
     }
 
     private GroupLag awaitDrained(Admin admin) throws InterruptedException {

@@ -125,7 +125,8 @@ public final class VerifyCommand extends Subcommand {
 
     @Option(
             names = "--queue",
-            description = "Add a queue, which workers of both client libraries share. Some of its jobs fail.")
+            description = "Add a queue, which workers of both client libraries share. Some of its jobs are slow,"
+                    + " and many fail during outages of their service.")
     boolean queue;
 
     @Option(

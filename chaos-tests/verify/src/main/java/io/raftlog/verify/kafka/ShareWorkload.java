@@ -7,14 +7,19 @@ import io.raftlog.verify.StopSignal;
 import io.raftlog.verify.WorkloadClient;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.ShareConsumer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidRecordStateException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
@@ -23,6 +28,9 @@ public final class ShareWorkload implements WorkloadClient {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
     private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration LIFETIME = Duration.ofSeconds(45);
+
+    /** All records of a poll wait for it, and their locks are not renewed. */
+    private static final Duration SLOW_JOB = Duration.ofSeconds(1);
 
     private final int number;
     private final String servers;
@@ -85,27 +93,36 @@ public final class ShareWorkload implements WorkloadClient {
         }
     }
 
-    private void work(ShareConsumer<byte[], byte[]> consumer, ConsumerRecords<byte[], byte[]> records) {
+    private void work(ShareConsumer<byte[], byte[]> consumer, ConsumerRecords<byte[], byte[]> records)
+            throws InterruptedException {
         if (records.isEmpty()) {
             return;
         }
         List<ConsumerRecord<byte[], byte[]>> accepted = new ArrayList<>();
         for (ConsumerRecord<byte[], byte[]> record : records) {
-            boolean accepts = queue.delivered(
+            QueueJournal.Outcome outcome = queue.delivered(
                     KafkaReader.read(record), record.deliveryCount().orElseThrow());
+            if (outcome == QueueJournal.Outcome.SUCCEEDS_SLOWLY) {
+                Thread.sleep(SLOW_JOB.toMillis());
+            }
+            boolean accepts = outcome != QueueJournal.Outcome.FAILS;
             consumer.acknowledge(record, accepts ? AcknowledgeType.ACCEPT : AcknowledgeType.RELEASE);
             if (accepts) {
                 accepted.add(record);
             }
         }
+        Map<TopicPartition, Optional<KafkaException>> results = new HashMap<>();
         consumer.commitSync(COMMIT_TIMEOUT)
-                .forEach((partition, failure) -> accepted.stream()
-                        .filter(record -> failure.isEmpty()
-                                && record.topic().equals(partition.topic())
-                                && record.partition() == partition.partition())
-                        .forEach(record -> queue.accepted(
-                                "kafka",
-                                KafkaReader.read(record),
-                                record.deliveryCount().orElseThrow())));
+                .forEach((partition, failure) -> results.put(partition.topicPartition(), failure));
+        for (ConsumerRecord<byte[], byte[]> record : accepted) {
+            int count = record.deliveryCount().orElseThrow();
+            Optional<KafkaException> failure = results.get(new TopicPartition(record.topic(), record.partition()));
+            if (failure != null && failure.isEmpty()) {
+                queue.accepted("kafka", KafkaReader.read(record), count);
+            } else if (failure == null || !(failure.get() instanceof InvalidRecordStateException)) {
+                // The consumer has lost its leader or its session. A lock that the cluster has ended is no such excuse.
+                queue.dropped(KafkaReader.read(record), count);
+            }
+        }
     }
 }
