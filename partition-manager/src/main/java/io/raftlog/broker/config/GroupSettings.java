@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.apache.kafka.common.config.AbstractConfig;
@@ -75,8 +76,22 @@ public record GroupSettings(
                     forLibrary(groupConfigs), new GroupCoordinatorConfig(node), new ShareGroupConfig(node));
             return Optional.empty();
         } catch (ConfigException | InvalidConfigurationException e) {
-            return Optional.of(Refusal.of(ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage())));
+            return Optional.of(refusal(String.valueOf(e.getMessage()), node));
         }
+    }
+
+    /** The library ends its message with the name of the violated bound, but states neither its value nor its range. */
+    private static Refusal refusal(String message, AbstractConfig node) {
+        ConfigDef.ConfigKey bound =
+                GroupConfigKeys.DEFINITIONS.configKeys().get(message.substring(message.lastIndexOf(' ') + 1));
+        if (bound == null || !message.contains(" or equal to ")) {
+            return Refusal.of(ErrorCode.INVALID_CONFIG, message);
+        }
+        return new Refusal(
+                ErrorCode.INVALID_CONFIG,
+                message + ", which is " + node.getInt(bound.name),
+                (message.contains(" less than ") ? "raise " : "lower ") + bound.name
+                        + " in the configuration of each node, and restart it; its range is " + bound.validator);
     }
 
     /** The names, types and defaults of the settings that a group can override. */
@@ -104,10 +119,10 @@ public record GroupSettings(
                         ShareGroupConfig.SHARE_GROUP_RECORD_LOCK_DURATION_MS_DEFAULT)),
                 own.apply(GroupConfig.SHARE_DELIVERY_COUNT_LIMIT_CONFIG)
                         .map(Integer::valueOf)
-                        .orElse(ShareGroupConfig.SHARE_GROUP_DELIVERY_COUNT_LIMIT_DEFAULT),
+                        .orElse(ofNode(ShareGroupConfig.SHARE_GROUP_DELIVERY_COUNT_LIMIT_CONFIG)),
                 own.apply(GroupConfig.SHARE_PARTITION_MAX_RECORD_LOCKS_CONFIG)
                         .map(Integer::valueOf)
-                        .orElse(ShareGroupConfig.SHARE_GROUP_PARTITION_MAX_RECORD_LOCKS_DEFAULT),
+                        .orElse(ofNode(ShareGroupConfig.SHARE_GROUP_PARTITION_MAX_RECORD_LOCKS_CONFIG)),
                 own.apply(QueueSettings.DELAY).map(Long::valueOf).orElse(0L));
         return new QueueSettings(
                 policy,
@@ -126,15 +141,19 @@ public record GroupSettings(
         return Math.toIntExact(sessionTimeout.toMillis());
     }
 
+    /** The value of one of {@link #kafkaConfigs}, or its default. */
+    public int ofNode(String key) {
+        return kafkaConfigs.getOrDefault(key, (Integer)
+                Objects.requireNonNull(GroupConfigKeys.DEFINITIONS.configKeys().get(key)).defaultValue);
+    }
+
     /** The configuration of Kafka's coordinator. */
     public AbstractConfig coordinatorConfig() {
-        Map<String, Object> set = new HashMap<>(kafkaConfigs);
+        Map<String, Object> set = new HashMap<>(GroupConfigKeys.DEFINITIONS.defaultValues());
+        set.putAll(kafkaConfigs);
         set.put(GroupCoordinatorConfig.GROUP_MAX_SIZE_CONFIG, limits.members());
         set.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SIZE_CONFIG, limits.members());
         set.put(GroupCoordinatorConfig.STREAMS_GROUP_MAX_SIZE_CONFIG, limits.members());
-        // Compute assignments immediately. By default, Kafka's coordinator delays them by up to a second.
-        set.put(GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
-        set.put(GroupCoordinatorConfig.SHARE_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG, 0);
         // Offsets do not expire: a group that was stopped for a week must not start from the beginning.
         set.put(GroupCoordinatorConfig.OFFSETS_RETENTION_MINUTES_CONFIG, Integer.MAX_VALUE);
         return new AbstractConfig(

@@ -95,7 +95,7 @@ final class GroupOverrides {
     boolean delaysAssignments(String groupId) {
         return library.groupConfig(groupId)
                         .flatMap(GroupConfig::consumerAssignmentIntervalMs)
-                        .orElse(0)
+                        .orElse(settings.ofNode(GroupCoordinatorConfig.CONSUMER_GROUP_ASSIGNMENT_INTERVAL_MS_CONFIG))
                 > 0;
     }
 
