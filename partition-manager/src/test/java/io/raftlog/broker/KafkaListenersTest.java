@@ -2,6 +2,7 @@ package io.raftlog.broker;
 
 import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.raftlog.model.NodeAddress;
 import io.raftlog.tier.Slow;
@@ -22,10 +23,11 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.FindCoordinatorResponse;
 import org.apache.kafka.common.requests.MetadataResponse;
 import org.apache.kafka.common.requests.ProduceResponse;
+import org.assertj.core.groups.Tuple;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Slow("starts two nodes")
+@Slow("starts two or three nodes")
 class KafkaListenersTest {
     @Test
     void clientsLearnOnlyTheAddressesOfTheirListener(@TempDir Path folder) throws Exception {
@@ -63,6 +65,45 @@ class KafkaListenersTest {
                     });
                 }
             }
+        }
+    }
+
+    @Test
+    void aNodeThatIsDownIsDescribedAsFencedOnRequest(@TempDir Path folder) throws Exception {
+        try (TestCluster nodes = new TestCluster(folder, 3).withKafka().start()) {
+            nodes.awaitStable();
+            Tuple first = tuple(1, nodes.port("kafka", 1), false);
+            Tuple second = tuple(2, nodes.port("kafka", 2), false);
+            int port = nodes.port("kafka", 3);
+            eventually()
+                    .untilAsserted(() ->
+                            assertThat(brokers(nodes, true)).containsExactly(first, second, tuple(3, port, false)));
+
+            nodes.stop(3);
+
+            eventually()
+                    .untilAsserted(() ->
+                            assertThat(brokers(nodes, true)).containsExactly(first, second, tuple(3, port, true)));
+            eventually().untilAsserted(() -> assertThat(brokers(nodes, false)).containsExactly(first, second));
+
+            // Only heartbeats tell the address of a listener.
+            nodes.stop(1);
+            nodes.launch(1, Map.of());
+
+            eventually()
+                    .ignoreExceptions()
+                    .untilAsserted(
+                            () -> assertThat(brokers(nodes, true)).containsExactly(first, second, tuple(3, -1, true)));
+        }
+    }
+
+    private static List<Tuple> brokers(TestCluster nodes, boolean withFenced) throws IOException {
+        try (var client = new RawKafkaClient(new NodeAddress("127.0.0.1", nodes.port("kafka", 1)))) {
+            var request = new DescribeClusterRequestData().setIncludeFencedBrokers(withFenced);
+            return ((DescribeClusterResponse) client.call(ApiKeys.DESCRIBE_CLUSTER, (short) 2, request))
+                    .data().brokers().stream()
+                            .map(broker -> tuple(broker.brokerId(), broker.port(), broker.isFenced()))
+                            .toList();
         }
     }
 

@@ -117,6 +117,11 @@ public final class LeaderHandler {
         return liveness.kafkaAddress(node, listener);
     }
 
+    /** See {@link Liveness#lastKafkaAddresses}. */
+    public Optional<Map<String, NodeAddress>> lastKafkaAddresses(int node) {
+        return liveness.lastKafkaAddresses(node);
+    }
+
     /**
      * Handles a request for preferred leader elections. The current leader transfers leadership on its own once the
      * preferred replica has caught up, so this method only waits. Unclean elections could lose records and are always

@@ -268,6 +268,11 @@
     - {api: ApiVersions, field: '(supported|finalized)Features\[(kraft|eligible.leader.replicas).version]', raftlog: absent}
     - {api: ApiVersions, request: '^ApiVersions v3 ', field: 'supportedFeatures\[(group|share|streams|transaction).version]', kafka: absent}
 
+- subject: fenced brokers in `DescribeCluster`
+  kafka: are those whose session with the controller has expired, with their registered addresses
+  raftlog: are the nodes that the responding node suspects. If it has had no heartbeat from one since it started, the port is -1
+  reason: only heartbeats carry the addresses of Kafka listeners
+
 - subject: the controller quorum
   kafka: is a set of processes that `kafka-metadata-quorum` describes and changes
   raftlog: is the metadata group, in which three or five nodes vote. It is described with its own offsets and addresses, and cannot be changed this way

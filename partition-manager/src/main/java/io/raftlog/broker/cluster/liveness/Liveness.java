@@ -235,8 +235,15 @@ public final class Liveness implements AutoCloseable, PeerLinks.Listener {
     public Optional<NodeAddress> kafkaAddress(int node, String listener) {
         return suspects(node) && !isIsolated()
                 ? Optional.empty()
-                : Optional.ofNullable(lastBeats.get(node))
-                        .map(beat -> beat.kafkaAddresses().get(listener));
+                : lastKafkaAddresses(node).map(all -> all.get(listener));
+    }
+
+    /**
+     * Returns the advertised addresses of another node's Kafka listeners by name, also if the node is suspected; empty
+     * if it has sent no heartbeat since this node started.
+     */
+    public Optional<Map<String, NodeAddress>> lastKafkaAddresses(int node) {
+        return Optional.ofNullable(lastBeats.get(node)).map(PeerLinks.Beat::kafkaAddresses);
     }
 
     /**

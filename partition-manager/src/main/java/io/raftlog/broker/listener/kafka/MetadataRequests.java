@@ -8,10 +8,13 @@ import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Layout;
 import io.raftlog.metadata.MetadataImage;
+import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.model.NodeAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -45,6 +48,7 @@ import org.apache.kafka.common.requests.MetadataRequest;
 final class MetadataRequests {
     private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(1);
     private static final short FIRST_VERSION_WITH_IDS = 12;
+    private static final int UNKNOWN_PORT = -1;
 
     private final KafkaBackend backend;
 
@@ -251,20 +255,38 @@ final class MetadataRequests {
                     .setErrorCode(error.code())
                     .setErrorMessage("there are no separate controllers: every node is a broker");
         }
-        List<Broker> brokers = backend.brokers();
         var response = new DescribeClusterResponseData()
                 .setClusterId(backend.config().clusterId())
-                .setControllerId(controller(brokers))
+                .setControllerId(controller(backend.brokers()))
                 .setClusterAuthorizedOperations(access.clusterOperations(request.includeClusterAuthorizedOperations()))
                 .setEndpointType(type.id());
-        for (Broker broker : brokers) {
-            response.brokers()
-                    .add(new DescribeClusterBroker()
-                            .setBrokerId(broker.nodeId())
-                            .setHost(broker.address().host())
-                            .setPort(broker.address().port())
-                            .setRack(broker.rack()));
+        for (RegisteredNode node : backend.metadata().image().nodes().values()) {
+            backend.broker(node.nodeId())
+                    .map(broker -> described(node, broker.address()))
+                    .or(() -> request.includeFencedBrokers() ? fenced(node) : Optional.empty())
+                    .ifPresent(response.brokers()::add);
         }
         return response;
+    }
+
+    /** Describes a node that seems to be down (KIP-1073); empty if it is known to lack this listener. */
+    private Optional<DescribeClusterBroker> fenced(RegisteredNode node) {
+        Optional<Map<String, NodeAddress>> addresses = backend.leaders().lastKafkaAddresses(node.nodeId());
+        if (addresses.isEmpty()) {
+            // Only heartbeats carry the addresses of Kafka listeners, and none has arrived since this node started.
+            return Optional.of(
+                    described(node, node.clientAddress()).setPort(UNKNOWN_PORT).setIsFenced(true));
+        }
+        return addresses
+                .map(all -> all.get(backend.listener()))
+                .map(at -> described(node, at).setIsFenced(true));
+    }
+
+    private DescribeClusterBroker described(RegisteredNode node, NodeAddress address) {
+        return new DescribeClusterBroker()
+                .setBrokerId(node.nodeId())
+                .setHost(address.host())
+                .setPort(address.port())
+                .setRack(backend.rackOf(node.nodeId()));
     }
 }
