@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
 import org.xerial.snappy.Snappy;
 
 /**
@@ -44,10 +46,7 @@ final class SnappyCompression extends Compression {
     Decoder decoder(byte[] source, int begin, int end) {
         int magicEnd = begin + MAGIC.length;
         if (magicEnd > end || !Arrays.equals(source, begin, magicEnd, MAGIC, 0, MAGIC.length)) {
-            return target -> {
-                decompressBlock(source, begin, end - begin, target);
-                return false;
-            };
+            return new Blocks(source, ByteBuffer.wrap(source, begin, end - begin), ByteBuffer::remaining);
         }
         if (begin + FRAME_HEADER_BYTES > end) {
             throw new CorruptBatchException("the snappy frame header is truncated");
@@ -57,35 +56,62 @@ final class SnappyCompression extends Compression {
             // Reject this frame version, because Kafka's consumer uses snappy-java, which cannot read it.
             throw new CorruptBatchException("snappy frame version " + blocks.getInt(magicEnd) + " is not defined");
         }
-        return target -> {
-            if (blocks.hasRemaining()) {
-                int length = blocks.remaining() < 4 ? -1 : blocks.getInt();
-                if (length < 0 || length > blocks.remaining()) {
-                    throw new CorruptBatchException(
-                            "a snappy block of " + length + " bytes, but " + blocks.remaining() + " are left");
-                }
-                decompressBlock(source, blocks.position(), length, target);
-                blocks.position(blocks.position() + length);
-            }
-            return blocks.hasRemaining();
-        };
+        return new Blocks(source, blocks, SnappyCompression::readBlockLength);
     }
 
-    private void decompressBlock(byte[] source, int begin, int length, BoundedOutput target) {
-        try {
-            int plain = Snappy.uncompressedLength(source, begin, length);
-            if (plain < 0 || plain / MAX_RATIO > length) {
-                throw new CorruptBatchException("a snappy block of " + length + " bytes cannot hold " + plain);
+    private static int readBlockLength(ByteBuffer blocks) {
+        int length = blocks.remaining() < 4 ? -1 : blocks.getInt();
+        if (length < 0 || length > blocks.remaining()) {
+            throw new CorruptBatchException(
+                    "a snappy block of " + length + " bytes, but " + blocks.remaining() + " are left");
+        }
+        return length;
+    }
+
+    /** Decodes consecutive blocks. */
+    private final class Blocks implements Decoder {
+        private final byte[] source;
+        private final ByteBuffer blocks;
+        private final ToIntFunction<ByteBuffer> nextLength;
+        private @Nullable SnappyBlockDecoder unfinished;
+
+        /** @param blocks the part of {@code source} that has the blocks */
+        Blocks(byte[] source, ByteBuffer blocks, ToIntFunction<ByteBuffer> nextLength) {
+            this.source = source;
+            this.blocks = blocks;
+            this.nextLength = nextLength;
+        }
+
+        @Override
+        public boolean next(BoundedOutput target) {
+            if (unfinished != null) {
+                unfinished = unfinished.next(target) ? unfinished : null;
+            } else if (blocks.hasRemaining()) {
+                int length = nextLength.applyAsInt(blocks);
+                beginBlock(blocks.position(), length, target);
+                blocks.position(blocks.position() + length);
             }
-            if (plain > RecordBatch.MAX_BYTES) {
-                // A block is decompressed in one piece, so its size is limited to that of the largest batch.
-                throw new CorruptBatchException("a snappy block has " + plain + " bytes before compression, more than "
-                        + RecordBatch.MAX_BYTES + "; send smaller batches, or use another codec");
+            return unfinished != null || blocks.hasRemaining();
+        }
+
+        private void beginBlock(int begin, int length, BoundedOutput target) {
+            try {
+                int plain = Snappy.uncompressedLength(source, begin, length);
+                if (plain < 0 || plain / MAX_RATIO > length) {
+                    throw new CorruptBatchException("a snappy block of " + length + " bytes cannot hold " + plain);
+                }
+                if (plain > target.room()) {
+                    throw target.limitExceeded();
+                }
+                if (plain > SnappyBlockDecoder.HISTORY_BYTES) {
+                    unfinished = new SnappyBlockDecoder(ByteBuffer.wrap(source, begin, length), plain);
+                } else {
+                    target.reserve(plain);
+                    target.advance(Snappy.uncompress(source, begin, length, target.array(), target.size()));
+                }
+            } catch (IOException e) {
+                throw unreadable(e);
             }
-            target.reserve(plain);
-            target.advance(Snappy.uncompress(source, begin, length, target.array(), target.size()));
-        } catch (IOException e) {
-            throw unreadable(e);
         }
     }
 }

@@ -99,20 +99,25 @@ class DecompressionBombTest {
                 .isEqualTo(fits ? Optional.empty() : Optional.of(ErrorCode.RECORD_TOO_LARGE));
     }
 
-    @Test
-    void theLargestSnappyBlockIsAcceptedAndRead() throws IOException {
+    @ParameterizedTest
+    @ValueSource(ints = {RecordBatch.MAX_BYTES, RecordBatch.MAX_BYTES + 1, BOMB})
+    void aBatchThatIsOneSnappyBlockIsValidatedInBoundedMemoryAndRead(int bytes) throws IOException {
         // The record's other fields take 13 bytes.
-        ByteBuffer records = RecordBatch.of(
-                        SampleBatch.of(CompressionCodec.GZIP, SampleRecord.ofSize(RecordBatch.MAX_BYTES - 13))
-                                .encode())
+        ByteBuffer records = RecordBatch.of(SampleBatch.of(CompressionCodec.LZ4, SampleRecord.ofSize(bytes - 13))
+                        .encode())
                 .uncompressedRecords(RecordBatch.MAX_UNCOMPRESSED_BYTES);
-        assertThat(records.remaining()).isEqualTo(RecordBatch.MAX_BYTES);
+        assertThat(records.remaining()).isEqualTo(bytes);
         byte[] plain = new byte[records.remaining()];
         records.get(plain);
         byte[] block = Snappy.compress(plain);
         RecordBatch batch = RecordBatch.of(Forgery.batch(CompressionCodec.SNAPPY, 1, block));
 
-        assertThat(Forgery.refusal(batch.bytes(), RecordBatch.MAX_BYTES)).isEmpty();
+        long before = threads.getCurrentThreadAllocatedBytes();
+        Optional<Refusal> refusal = RecordBatchValidator.validate(batch.bytes(), BatchRules.upTo(RecordBatch.MAX_BYTES))
+                .refusal();
+
+        assertThat(refusal).isEmpty();
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(RecordBatch.MAX_BYTES + 2L * BOUND);
         assertThat(batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES)).hasSize(1);
     }
 
@@ -128,15 +133,16 @@ class DecompressionBombTest {
     }
 
     @Test
-    void aSnappyBlockMayBeNoLargerThanAnUncompressedBatch() throws IOException {
-        byte[] block = Snappy.compress(new byte[RecordBatch.MAX_BYTES + 1]);
-        RecordBatch batch = RecordBatch.of(Forgery.batch(CompressionCodec.SNAPPY, 1, block));
+    void aSnappyBlockBeyondTheBoundIsTooLargeAndNotDecompressed() throws IOException {
+        ByteBuffer batch =
+                Forgery.batch(CompressionCodec.SNAPPY, 1, Snappy.compress(new byte[RecordBatch.MAX_BYTES + 1]));
 
-        assertThat(RecordBatchValidator.validateCopy(batch.bytes())
-                        .refusal()
-                        .orElseThrow()
-                        .message())
-                .contains("use another codec");
+        long before = threads.getCurrentThreadAllocatedBytes();
+        Optional<Refusal> refusal =
+                RecordBatchValidator.validateCopy(batch, BOUND).refusal();
+
+        assertThat(refusal.map(Refusal::code)).contains(ErrorCode.RECORD_TOO_LARGE);
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(4L * BOUND);
     }
 
     @ParameterizedTest

@@ -9,6 +9,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -107,6 +108,31 @@ class ForeignStreamTest {
     @Test
     void aBareSnappyBlockIsRead() throws IOException {
         assertThat(decompress(CompressionCodec.SNAPPY, Snappy.compress(plain))).isEqualTo(plain);
+    }
+
+    @Test
+    void aSnappyBlockAbove16MibIsReadBareAndAmongOthersInAFrame() throws IOException {
+        var text = new StringBuilder();
+        Random random = new Random(5);
+        while (text.length() < 19_000_000) {
+            text.append("{\"order\":").append(random.nextInt(1_000)).append(",\"state\":\"shipped\"}");
+        }
+        byte[] json = text.toString().getBytes(StandardCharsets.UTF_8);
+        byte[] large = Snappy.compress(json);
+        byte[] framed = compress(CompressionCodec.SNAPPY);
+        ByteBuffer frame = ByteBuffer.allocate(framed.length + 4 + large.length)
+                .put(framed, 0, 16)
+                .putInt(large.length)
+                .put(large)
+                .put(framed, 16, framed.length - 16);
+        Compression snappy = Compression.of(CompressionCodec.SNAPPY);
+
+        ByteBuffer ofBare = snappy.decompress(ByteBuffer.wrap(large), json.length);
+        ByteBuffer ofFrame = snappy.decompress(frame.flip(), json.length + plain.length);
+
+        assertThat(ofBare.mismatch(ByteBuffer.wrap(json))).isEqualTo(-1);
+        assertThat(ofFrame.mismatch(ByteBuffer.wrap(json))).isEqualTo(json.length);
+        assertThat(bytesOf(ofFrame.position(json.length).slice())).isEqualTo(plain);
     }
 
     @ParameterizedTest

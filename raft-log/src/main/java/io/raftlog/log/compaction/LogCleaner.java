@@ -32,8 +32,8 @@ import java.util.concurrent.RejectedExecutionException;
 public final class LogCleaner {
     /**
      * Snappy batches above this size are processed on a bulk thread, which has a larger heap budget than the cleaner.
-     * They may need it, because a whole batch can be one snappy block, which is decompressed at once and expands up to
-     * 22 times.
+     * They may need it, because a whole batch can be one snappy block, which expands up to 22 times, and of which
+     * up to 16 MiB are held at once.
      */
     private static final int MAX_ORDINARY_SNAPPY_BYTES = 192 << 10;
 

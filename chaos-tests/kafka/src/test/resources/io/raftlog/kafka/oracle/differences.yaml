@@ -40,7 +40,7 @@
 
 - subject: maximum batch size
   kafka: is `max.message.bytes`, with no limit before compression
-  raftlog: is at most 16 MiB, and 64 MiB before compression. A larger setting gets `INVALID_CONFIG`, and a larger batch `MESSAGE_TOO_LARGE`. One snappy block, which is the whole batch for librdkafka, has at most 16 MiB before compression, or gets `INVALID_RECORD`
+  raftlog: is at most 16 MiB, and 64 MiB before compression. A larger setting gets `INVALID_CONFIG`, and a larger batch `MESSAGE_TOO_LARGE`. A snappy block that copies from more than 16 MiB back gets `INVALID_RECORD`; librdkafka's reach 64 KiB
   reason: a batch is one Raft entry, and compaction and raftlog's consumer hold all its records in memory
   matches:
     - {api: Produce, field: '.*-limit_records\b.*\.errorCode', kafka: NONE, raftlog: MESSAGE_TOO_LARGE, diverges: true}
