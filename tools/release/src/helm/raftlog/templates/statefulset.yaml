@@ -25,7 +25,7 @@ spec:
       # After the hook preStop, a node transfers its leaderships.
       terminationGracePeriodSeconds: {{ add .Values.rollout.healthTimeoutSeconds 60 }}
       automountServiceAccountToken: false
-      # A node reads variables that begin with RAFTLOG_ as settings.
+      # A node needs none of the variables that Kubernetes sets for services.
       enableServiceLinks: false
       imagePullSecrets: {{- toYaml .Values.image.pullSecrets | nindent 8 }}
       nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}

@@ -24,6 +24,14 @@ import java.util.regex.Pattern;
  */
 final class ConfigSource {
     private static final String ENVIRONMENT_PREFIX = "RAFTLOG_";
+
+    /**
+     * Matches the {@code NAME=value} of the variables that Kubernetes sets for each service of the pod's namespace. For
+     * a service such as {@code raftlog-console}, they look like misspelt keys.
+     */
+    private static final Pattern SERVICE_LINK = Pattern.compile(
+            "\\w+_(SERVICE_HOST=|SERVICE_PORT\\w*=|PORT=(tcp|udp|sctp)://|PORT_\\d+_(TCP|UDP|SCTP)\\w*=).*");
+
     private static final Pattern CONTINUED = Pattern.compile("(?<!\\\\)(\\\\\\\\)*\\\\$");
 
     /**
@@ -84,7 +92,11 @@ final class ConfigSource {
                     .substring(ENVIRONMENT_PREFIX.length())
                     .toLowerCase(Locale.ROOT)
                     .replace('_', '.');
-            if (isKnown(key) || !DidYouMean.closest(key, known).isEmpty()) {
+            boolean isServiceLink = SERVICE_LINK
+                    .matcher(variable.getKey() + "=" + variable.getValue())
+                    .matches();
+            if (isKnown(key)
+                    || (!isServiceLink && !DidYouMean.closest(key, known).isEmpty())) {
                 add(key, new Setting(variable.getValue(), variable.getKey()));
             }
         }

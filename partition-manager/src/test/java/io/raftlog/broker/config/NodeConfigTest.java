@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +92,31 @@ class NodeConfigTest {
 
         assertThat(refusal.message()).contains("RAFTLOG_NODE_IDD");
         assertThat(refusal.hint()).contains("node.id");
+    }
+
+    @Test
+    void theVariablesThatKubernetesSetsForAnyServiceAreIgnored() throws NodeStartException {
+        Map<String, String> environment = new HashMap<>();
+        // A service whose name begins like a key is the most likely one to be taken for a misspelling.
+        for (String key : NodeConfig.definitions().names()) {
+            String service = "RAFTLOG";
+            for (String word : key.toUpperCase(Locale.ROOT).split("\\W+")) {
+                service += "_" + word;
+                environment.put(service + "_SERVICE_HOST", "10.0.0.7");
+                environment.put(service + "_SERVICE_PORT", "80");
+                environment.put(service + "_SERVICE_PORT_UI", "80");
+                environment.put(service + "_PORT", "tcp://10.0.0.7:80");
+                environment.put(service + "_PORT_80_TCP", "tcp://10.0.0.7:80");
+                environment.put(service + "_PORT_80_TCP_PROTO", "tcp");
+                environment.put(service + "_PORT_80_TCP_PORT", "80");
+                environment.put(service + "_PORT_53_UDP_ADDR", "10.0.0.7");
+            }
+        }
+
+        assertThat(NodeConfig.load(null, environment, MINIMAL).set()).containsOnlyKeys(MINIMAL.keySet());
+        assertThat(refusal(null, Map.of("RAFTLOG_CONSOLE_PORT", "9400"), MINIMAL)
+                        .message())
+                .contains("RAFTLOG_CONSOLE_PORT");
     }
 
     @Test
