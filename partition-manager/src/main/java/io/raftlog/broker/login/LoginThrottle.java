@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * would limit nothing, because a guesser can take silence for a failure and disconnect. Logins that wait for a permit
  * take turns by user, so guessing one user's password does not lock out the other users behind a NAT.
  *
+ * <p>A {@linkplain RejectedLogin#isRepeated repeated} failure is no guess, and returns its permit at once. It still
+ * needs one, or a guesser could search the passwords that others have tried without any limit.
+ *
  * <p>Thread-safe.
  */
 final class LoginThrottle {
@@ -34,7 +37,11 @@ final class LoginThrottle {
     /** This many failures in a row are still answered within the time limit of a login. */
     static final int PERMITS = 64;
 
-    static final Duration MAX_WAIT = Duration.ofSeconds(5);
+    /**
+     * With the delay of a failure, this stays below the 30 s after which most clients give up. So every login gets its
+     * turn while up to 264 clients of its address keep failing.
+     */
+    static final Duration MAX_WAIT = Duration.ofSeconds(20);
 
     private static final int MAX_WAITING = 1_024;
     /** One host usually has a whole /64 network of IPv6. */
@@ -149,10 +156,13 @@ final class LoginThrottle {
                 release(key, source, null);
                 result.completeExceptionally(Futures.cause(failure));
             };
-            if (Futures.cause(failure) instanceof RejectedLogin) {
-                timer.after(nextFailureDelay(source), answer);
-            } else {
+            if (!(Futures.cause(failure) instanceof RejectedLogin rejected)) {
                 answer.run();
+            } else if (rejected.isRepeated()) {
+                release(key, source, user);
+                timer.after(FAILURE_INTERVAL, () -> result.completeExceptionally(rejected));
+            } else {
+                timer.after(nextFailureDelay(source), answer);
             }
         });
     }
@@ -164,7 +174,7 @@ final class LoginThrottle {
         return Duration.ofNanos(delay);
     }
 
-    /** @param succeeded the user that has logged in with the permit; null if its check has failed */
+    /** @param succeeded the user whose check was a success or a repetition; null if it has failed otherwise */
     private void release(ByteBuffer key, Source source, @Nullable String succeeded) {
         Waiting next;
         synchronized (this) {

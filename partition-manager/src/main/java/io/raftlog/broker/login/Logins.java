@@ -194,7 +194,15 @@ public final class Logins implements AutoCloseable {
             if (passwords.isVerified(image, user, password)) {
                 return CompletableFuture.completedFuture(verified);
             }
+            Runnable rejectRepetition = () -> {
+                if (passwords.wasRejected(image, user, password)) {
+                    throw wrongPassword(image, user).again();
+                }
+            };
+            rejectRepetition.run();
             return throttle.compute(stranger.address(), () -> {
+                // Another client may have tried the same password while this one waited for a thread.
+                rejectRepetition.run();
                 if (!passwords.verify(image, user, password)) {
                     throw wrongPassword(image, user);
                 }

@@ -5,19 +5,26 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.raftlog.metadata.access.AccessImage;
 import io.raftlog.model.ScramCredential;
 import io.raftlog.model.ScramMechanism;
+import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Checks passwords against the stored SCRAM credentials. Hashing takes milliseconds, and a client may connect often. So
- * the last right password of each user is remembered, as an HMAC with a key that exists only in this process.
+ * the last right password of each user is remembered, as an HMAC with a key that exists only in this process. So
+ * are the latest wrong ones, because clients that keep trying an old password must not count as guessers.
  *
  * <p>Thread-safe.
  */
 final class Passwords {
     private static final ScramMechanism DIGEST = ScramMechanism.SCRAM_SHA_256;
+    private static final int MAX_REJECTED = 1_024;
+
+    private record Attempt(ScramCredential credential, ByteBuffer digest) {}
 
     private static final class Verified {
         private final ScramCredential credential;
@@ -31,6 +38,9 @@ final class Passwords {
 
     private final byte[] key = new byte[DIGEST.keyBytes()];
     private final Map<String, Verified> verified = new ConcurrentHashMap<>();
+
+    /** The least recently tried comes first. Guarded by {@code this}. */
+    private final Set<Attempt> rejected = new LinkedHashSet<>();
 
     Passwords() {
         new SecureRandom().nextBytes(key);
@@ -55,8 +65,24 @@ final class Passwords {
         boolean matches = credential.matches(password);
         if (matches) {
             verified.put(user, new Verified(credential, digest(password)));
+        } else {
+            remember(new Attempt(credential, ByteBuffer.wrap(digest(password))));
         }
         return matches;
+    }
+
+    /** Whether the password has recently failed against the user's current credential. This is cheap. */
+    boolean wasRejected(AccessImage access, String user, String password) {
+        var attempt = new Attempt(credential(access, user), ByteBuffer.wrap(digest(password)));
+        synchronized (this) {
+            return rejected.remove(attempt) && rejected.add(attempt);
+        }
+    }
+
+    private synchronized void remember(Attempt attempt) {
+        if (rejected.add(attempt) && rejected.size() > MAX_REJECTED) {
+            rejected.remove(rejected.iterator().next());
+        }
     }
 
     /** Forgets the passwords that were changed, and those of deleted users. */

@@ -9,10 +9,25 @@ final class RejectedLogin extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final Rejection rejection;
+    private final boolean repeated;
 
     RejectedLogin(Rejection rejection, String detail) {
+        this(rejection, detail, false);
+    }
+
+    private RejectedLogin(Rejection rejection, String detail, boolean repeated) {
         super(detail, null, false, false);
         this.rejection = rejection;
+        this.repeated = repeated;
+    }
+
+    /** The same verdict, for a credential that was rejected before. */
+    RejectedLogin again() {
+        return new RejectedLogin(rejection, detail(), true);
+    }
+
+    boolean isRepeated() {
+        return repeated;
     }
 
     Rejection rejection() {

@@ -85,6 +85,30 @@ class LoginThrottleTest {
         assertThat(guesses).isEqualTo(PERMITS + 2);
     }
 
+    /** A SCRAM proof differs in each exchange, so nothing tells these clients from guessers. */
+    @Test
+    void aNewPasswordGetsItsTurnAmongClientsOfItsUserThatKeepTryingTheOldOne() throws Exception {
+        InetAddress address = InetAddress.getByName("10.0.0.1");
+        for (int i = 0; i < 250; i++) {
+            retryForever(address);
+        }
+
+        List<CompletableFuture<String>> renewed = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            advance(Duration.ofMillis(1_234));
+            renewed.add(login("10.0.0.1", "shop"));
+        }
+        advance(MAX_WAIT);
+
+        assertThat(renewed).allSatisfy(pod -> assertThat(pod).isCompletedWithValue("in"));
+        assertThat((long) guesses).isLessThanOrEqualTo(PERMITS + nowNanos / FAILURE_INTERVAL.toNanos());
+    }
+
+    private void retryForever(InetAddress address) {
+        guess(address, "shop", new CompletableFuture<>())
+                .whenComplete((value, failure) -> schedule(Duration.ofMillis(50), () -> retryForever(address)));
+    }
+
     @Test
     void invalidTokensDelayOnlyThemselves() {
         List<CompletableFuture<String>> invalid = new ArrayList<>();
@@ -131,7 +155,11 @@ class LoginThrottleTest {
 
     private CompletableFuture<String> guess(String address, String user, CompletableFuture<?> closed)
             throws UnknownHostException {
-        return throttle.check(InetAddress.getByName(address), user, closed, () -> {
+        return guess(InetAddress.getByName(address), user, closed);
+    }
+
+    private CompletableFuture<String> guess(InetAddress address, String user, CompletableFuture<?> closed) {
+        return throttle.check(address, user, closed, () -> {
             guesses++;
             throw new RejectedLogin(Rejection.WRONG_PASSWORD, "");
         });

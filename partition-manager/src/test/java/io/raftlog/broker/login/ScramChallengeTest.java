@@ -126,7 +126,7 @@ class ScramChallengeTest {
         return withoutProof + ",p=" + Base64.getEncoder().encodeToString(proof);
     }
 
-    private static AccessImage accessWith(ScramCredential credential) {
+    static AccessImage accessWith(ScramCredential credential) {
         AccessImage empty = AccessImage.EMPTY;
         return new AccessImage(
                 1,
