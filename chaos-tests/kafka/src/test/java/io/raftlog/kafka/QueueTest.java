@@ -5,16 +5,27 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.contentOf;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import io.raftlog.client.HandlerOptions;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.RecordHandler;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.Subscription;
 import io.raftlog.client.admin.Copies;
+import io.raftlog.client.admin.DeadRecords;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.QueueCounts;
+import io.raftlog.client.internal.routing.ClientWire;
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
+import io.raftlog.model.PartitionId;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.v1.AcknowledgeRecordsRequest;
+import io.raftlog.protocol.v1.AcknowledgeRecordsResponse;
+import io.raftlog.protocol.v1.AcquireRecordsRequest;
+import io.raftlog.protocol.v1.QueuesGrpc;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
@@ -30,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -568,6 +580,101 @@ class QueueTest {
             assertThat(output).content().contains("accepted by kafka");
         } finally {
             verify.destroy();
+        }
+    }
+
+    /** Prints the rates of good jobs before and after. */
+    @Test
+    @LongRunning("three million jobs")
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void aMillionDelayedAndAMillionDeadJobsFitIntoTheSmallestNodeAndOutlastItsRestart() throws Exception {
+        int failures = 1_000_000;
+        try (LocalCluster node = LocalCluster.create(
+                folder, LocalCluster.Layout.DEFAULT.withNodes(1).withFirstPort(TestPorts.nextCluster()))) {
+            node.start();
+            kafka = new KafkaClients(node.kafkaServers());
+            try (RaftlogClient own = RaftlogClient.connect(node.bootstrapServers())) {
+                client = own;
+                var partition = new PartitionId(
+                        own.admin()
+                                .createTopic(NewTopic.of(TOPIC).withPartitions(1))
+                                .get()
+                                .id(),
+                        0);
+                runGoodJobs("to warm up", 0);
+                runGoodJobs("before the outage", 0);
+                write(3 * failures);
+                failTwoOfThree(node.bootstrapServers(), partition, 3 * failures);
+                runGoodJobs("after the outage", failures);
+
+                node.stop();
+                node.start();
+
+                awaitCounts(new QueueCounts(0, 0, failures, failures, 0, 0));
+                var all = new DeadRecords(
+                        new io.raftlog.model.TopicPartition(TOPIC, 0),
+                        partition.topicId(),
+                        0,
+                        Long.MAX_VALUE,
+                        0,
+                        false);
+                assertThat(own.admin().retryDeadRecords(QUEUE, all).get()).isEqualTo(failures);
+                assertThat(counts()).isEqualTo(new QueueCounts(failures, 0, failures, 0, 0, 0));
+            }
+        }
+    }
+
+    private void runGoodJobs(String when, long failures) {
+        int jobs = 200_000;
+        write(jobs);
+        var left = new CountDownLatch(jobs);
+        long startNanos = System.nanoTime();
+        Subscription worker =
+                work(record -> left.countDown(), HandlerOptions.defaults().withConcurrency(64));
+        try (worker) {
+            until(() -> left.getCount() == 0);
+        }
+        System.out.printf("%d jobs a second %s%n", jobs * 1_000_000_000L / (System.nanoTime() - startNanos), when);
+        awaitCounts(new QueueCounts(0, 0, failures, failures, 0, 0));
+    }
+
+    /** The SDK's handlers cannot choose between a delay and a rejection, so this uses its protocol. */
+    private static void failTwoOfThree(String address, PartitionId partition, int jobs) {
+        List<AcknowledgeRecordsRequest.Type> types = List.of(
+                AcknowledgeRecordsRequest.Type.TYPE_RELEASE,
+                AcknowledgeRecordsRequest.Type.TYPE_REJECT,
+                AcknowledgeRecordsRequest.Type.TYPE_ACCEPT);
+        ByteString member = ByteStrings.of(UUID.randomUUID());
+        var acquire = AcquireRecordsRequest.newBuilder()
+                .setQueue(QUEUE)
+                .setMemberId(member)
+                .setMaxRecords(300);
+        acquire.addPartitionsBuilder().setPartition(ClientWire.encode(partition));
+        ManagedChannel channel =
+                ManagedChannelBuilder.forTarget(address).usePlaintext().build();
+        try {
+            QueuesGrpc.QueuesBlockingStub queues = QueuesGrpc.newBlockingStub(channel);
+            for (int done = 0; done < jobs; ) {
+                var acknowledge = AcknowledgeRecordsRequest.newBuilder()
+                        .setQueue(QUEUE)
+                        .setMemberId(member)
+                        .setPartition(ClientWire.encode(partition));
+                for (var range :
+                        queues.acquireRecords(acquire.build()).getPartitions(0).getDeliveriesList()) {
+                    for (long offset = range.getFirstOffset(); offset < range.getEndOffset(); offset++, done++) {
+                        acknowledge
+                                .addEntriesBuilder()
+                                .setOffset(offset)
+                                .setCount(range.getCount())
+                                .setType(types.get(done % 3))
+                                .setDelayMs(Duration.ofHours(1).toMillis() + done);
+                    }
+                }
+                assertThat(queues.acknowledgeRecords(acknowledge.build()))
+                        .isEqualTo(AcknowledgeRecordsResponse.getDefaultInstance());
+            }
+        } finally {
+            channel.shutdownNow();
         }
     }
 
