@@ -68,19 +68,39 @@ public final class LostCommands {
     }
 
     /**
-     * Advances the checkpoint of a quarantined replica past the last batch whose command cannot be rebuilt: one that is damaged, or a
-     * transaction marker that compaction has emptied. The replica keeps all its records and forgets its producers. Reads all batches
-     * after the checkpoint, which must not be damaged.
+     * A way to continue with a copy that has a batch whose command cannot be rebuilt: one that is damaged, or a transaction marker that
+     * compaction has emptied. The copy keeps all its records, and forgets its producers and the changes of its queues since its checkpoint.
      *
-     * @param usableEnd the end offset that a recovery reaches without this; the batches below it need no rebuilding
-     * @return false if there is no such batch
+     * @param checkpoint is past the last such batch, whether that was committed or not
+     * @param committedOffset the end of the copy's own checkpoint
+     * @param lastTerm the term of its last intact batch
+     * @param endOffset the offset after that batch
      */
-    public static boolean skipUnrebuildable(Disk disk, Path directory, long usableEnd) throws IOException {
-        var file = new CheckpointFile(disk, directory);
-        PartitionCheckpoint before = file.read().orElseGet(() -> emptyAt(0));
+    public record Skip(PartitionCheckpoint checkpoint, long committedOffset, long lastTerm, long endOffset) {
+        /** Call it only for the copy with which a recovery continues, because its records then count as committed. */
+        public void apply(Disk disk, Path directory) throws IOException {
+            new CheckpointFile(disk, directory).write(checkpoint, CLUSTER_LEVEL);
+        }
+    }
+
+    /**
+     * Finds out whether a {@link Skip} would make a copy longer, and changes nothing. If intact batches follow the usable ones, it reads
+     * all batches after the checkpoint, which must not be damaged.
+     *
+     * @param usableEnd the end offset that a recovery reaches without a skip
+     */
+    public static Optional<Skip> findSkip(Disk disk, Path directory, long usableEnd) throws IOException {
+        if (!disk.isDirectory(directory)
+                || !IntactBatches.read(disk, directory, usableEnd, Long.MAX_VALUE)
+                        .batches()
+                        .hasRemaining()) {
+            return Optional.empty();
+        }
+        PartitionCheckpoint before = new CheckpointFile(disk, directory).read().orElseGet(() -> emptyAt(0));
         List<EpochStart> epochs = new ArrayList<>(before.epochs());
         long end = before.nextOffset();
-        for (long offset = end, from = -1; offset > from; ) {
+        long offset = end;
+        for (long from = -1; offset > from; ) {
             from = offset;
             for (RecordBatch batch : RecordBatches.in(
                     IntactBatches.read(disk, directory, from, Long.MAX_VALUE).batches())) {
@@ -95,23 +115,25 @@ public final class LostCommands {
         }
         long nextOffset = end;
         if (nextOffset <= Math.max(usableEnd, before.nextOffset())) {
-            return false;
+            return Optional.empty();
         }
+        Comparator<EpochStart> byEpoch = Comparator.comparingInt(EpochStart::epoch);
+        long lastEpoch = Comparators.isInOrder(epochs, byEpoch)
+                ? epochs.get(epochs.size() - 1).epoch()
+                : 1;
         epochs.removeIf(epoch -> epoch.startOffset() >= nextOffset);
         // No CRC covers an epoch. If one is out of order, it is unknown which is wrong, and none is kept.
-        boolean ordered = Comparators.isInOrder(epochs, Comparator.comparingInt(EpochStart::epoch));
+        boolean ordered = Comparators.isInOrder(epochs, byEpoch);
         long term = Math.max(
                 before.applied().term(), ordered ? epochs.get(epochs.size() - 1).epoch() : 1);
-        file.write(
-                new PartitionCheckpoint(
-                        new EntryPosition(term, before.applied().index() + SKIPPED_ENTRIES),
-                        nextOffset,
-                        before.logStartOffset(),
-                        ordered ? epochs : List.of(),
-                        new ProducerTable(),
-                        before.queues()),
-                CLUSTER_LEVEL);
-        return true;
+        var checkpoint = new PartitionCheckpoint(
+                new EntryPosition(term, before.applied().index() + SKIPPED_ENTRIES),
+                nextOffset,
+                before.logStartOffset(),
+                ordered ? epochs : List.of(),
+                new ProducerTable(),
+                before.queues());
+        return Optional.of(new Skip(checkpoint, before.nextOffset(), Math.max(term, lastEpoch), offset));
     }
 
     private static PartitionCheckpoint emptyAt(long offset) {

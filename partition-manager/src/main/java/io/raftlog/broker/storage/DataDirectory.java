@@ -243,7 +243,7 @@ public final class DataDirectory implements AutoCloseable {
         disk.syncDirectory(metadata());
     }
 
-    Path partition(PartitionId id) {
+    public Path partition(PartitionId id) {
         return partitions().resolve(id.asUuid().toString());
     }
 

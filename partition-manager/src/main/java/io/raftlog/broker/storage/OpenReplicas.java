@@ -73,13 +73,6 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         LostCommands.replaceLostCheckpoint(directory.disk(), directory.partition(id));
     }
 
-    /** See {@link LostCommands#skipUnrebuildable}. The replica must be quarantined. */
-    public synchronized void skipUnrebuildable(PartitionId id, long usableEnd) throws IOException {
-        if (directory.disk().isDirectory(directory.partition(id))) {
-            LostCommands.skipUnrebuildable(directory.disk(), directory.partition(id), usableEnd);
-        }
-    }
-
     /** Lists the retired copies of all partitions. */
     public ListMultimap<PartitionId, RetiredCopy> retired() throws IOException {
         return directory.retired();

@@ -6,6 +6,9 @@ import static io.raftlog.raft.gate.CorruptionTableTest.Outcome.QUARANTINED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Range;
+import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.partition.CheckpointFile;
+import io.raftlog.partition.LostCommands;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.journal.Journal;
 import io.raftlog.raft.journal.VoteFile;
@@ -257,6 +260,20 @@ class CorruptionTableTest {
             Path kept = Path.of(files.partition() + ".retired-10");
             assertThat(partition.repairFrom(List.of(kept)).asRanges()).containsExactly(Range.closedOpen(9L, 10L));
         }
+    }
+
+    /** They may be the unacknowledged tail of a deposed leader, and must not win against what a later one has committed. */
+    @Test
+    void theBatchesBehindDamageDoNotCountAsCommittedWhileARecoveryIsPlanned() throws Exception {
+        ReplicaFiles files = killedAfterACheckpoint(100);
+        files.flip(files.records(), files.positionOf(20) + 70);
+        var checkpoint = new CheckpointFile(new LocalDisk(), files.partition());
+        var before = checkpoint.read();
+
+        assertThat(LostCommands.findSkip(new LocalDisk(), files.partition(), 20).orElseThrow())
+                .returns(10L, LostCommands.Skip::committedOffset)
+                .returns(23L, LostCommands.Skip::endOffset);
+        assertThat(checkpoint.read()).isEqualTo(before);
     }
 
     @Test

@@ -5,6 +5,7 @@ import com.google.common.collect.Sets;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.OpenReplicas;
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.metadata.transaction.PartitionIds;
 import io.raftlog.metadata.v1.ReplicaSurvey;
@@ -19,6 +20,7 @@ import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.host.RaftHost;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -40,7 +42,13 @@ import org.slf4j.LoggerFactory;
 public final class LocalCopies {
     private static final Logger LOG = LoggerFactory.getLogger(LocalCopies.class);
 
-    private record Retired(RetiredCopy files, ReplicaSurvey content) {}
+    /** @param skip must be applied before a takeover, or the copy ends earlier than {@code survey} says */
+    private record Content(ReplicaSurvey survey, Optional<LostCommands.Skip> skip) {}
+
+    private record Retired(RetiredCopy files, Content content) {}
+
+    /** @param modifiedMs of the replica's directory, which tells one quarantine from the next */
+    private record Quarantined(long modifiedMs, Optional<Content> content) {}
 
     private final RaftHost host;
     private final UUID metadataGroup;
@@ -48,7 +56,10 @@ public final class LocalCopies {
     private final OpenReplicas replicas;
 
     /** What the retired copies have. Their records never change, and reading them may take long. Guarded by this. */
-    private final Map<RetiredCopy, Optional<QuarantinedCopy>> contents = new HashMap<>();
+    private final Map<RetiredCopy, Optional<Content>> contents = new HashMap<>();
+
+    /** The same for the quarantined replicas. */
+    private final Map<PartitionId, Quarantined> quarantined = new HashMap<>();
 
     public LocalCopies(RaftHost host, UUID metadataGroup, DataDirectory directory, OpenReplicas replicas) {
         this.host = host;
@@ -63,10 +74,12 @@ public final class LocalCopies {
         Set<PartitionId> held = held();
         ListMultimap<PartitionId, RetiredCopy> retired = replicas.retired();
         contents.keySet().retainAll(Set.copyOf(retired.values()));
+        quarantined.keySet().retainAll(held);
         List<ReplicaSurvey> surveys = new ArrayList<>();
         for (PartitionId id : Sets.union(held, retired.keySet())) {
             ReplicaSurvey.Builder replica = held.contains(id) ? describe(id) : describeNotOpen(id.asUuid());
-            betterThan(replica.build(), id, retired.get(id)).ifPresent(copy -> replica.setCopy(copy.content()));
+            betterThan(replica.build(), id, retired.get(id))
+                    .ifPresent(copy -> replica.setCopy(copy.content().survey()));
             if (held.contains(id) || replica.hasCopy()) {
                 surveys.add(replica.setPartition(PartitionIds.toProto(id)).build());
             }
@@ -76,20 +89,23 @@ public final class LocalCopies {
 
     /**
      * Prepares a takeover. If a retired copy is better than the partition's replica, the two change places, and the replica's group is
-     * removed. Idempotent.
+     * removed. The copy that continues passes its damage. Idempotent.
      */
     public synchronized void useBest(PartitionId id) throws IOException {
-        List<RetiredCopy> retired = replicas.retired().get(id);
-        if (retired.isEmpty()) {
-            return;
-        }
         ReplicaSurvey.Builder replica = held().contains(id) ? describe(id) : describeNotOpen(id.asUuid());
-        Optional<Retired> best = betterThan(replica.build(), id, retired);
+        Optional<Retired> best =
+                betterThan(replica.build(), id, replicas.retired().get(id));
+        Optional<Content> content = best.isPresent() ? best.map(Retired::content) : quarantinedContent(id);
         if (best.isPresent()) {
             LOG.warn("partition {} is recovered from {}", id, best.get().files().directory());
             replicas.retire(id);
             host.removeGroup(id.asUuid());
             replicas.replace(id, best.get().files());
+        }
+
+        Optional<LostCommands.Skip> skip = content.flatMap(Content::skip);
+        if (skip.isPresent()) {
+            skip.get().apply(directory.disk(), directory.partition(id));
         }
     }
 
@@ -108,21 +124,18 @@ public final class LocalCopies {
                 .filter(copy -> !replica.getClosed() && Retirement.isReplica(copy.directory()))
                 .sorted(Comparator.comparing(RetiredCopy::directory))
                 .toList()) {
-            ReplicaSurvey other = best.map(Retired::content).orElse(replica);
+            ReplicaSurvey other = best.map(copy -> copy.content().survey()).orElse(replica);
             Optional<Retired> better = contents.computeIfAbsent(files, unread -> read(id, files))
-                    .map(copy -> new Retired(files, describe(copy).build()))
-                    .filter(copy -> RecoveryPlan.isBetter(copy.content(), other));
+                    .map(copy -> new Retired(files, copy))
+                    .filter(copy -> RecoveryPlan.isBetter(copy.content().survey(), other));
             best = better.isPresent() ? better : best;
         }
         return best;
     }
 
-    private Optional<QuarantinedCopy> read(PartitionId id, RetiredCopy files) {
+    private Optional<Content> read(PartitionId id, RetiredCopy files) {
         try {
-            Optional<QuarantinedCopy> copy = readAsItIs(id, files);
-            return LostCommands.skipUnrebuildable(files.disk(), files.directory(), endOf(copy))
-                    ? readAsItIs(id, files)
-                    : copy;
+            return contentOf(readAsItIs(id, files), files.disk(), files.directory());
         } catch (CorruptLogException unusable) {
             LOG.warn("a recovery cannot use {}: {}", files.directory(), unusable.getMessage());
             return Optional.empty();
@@ -131,9 +144,20 @@ public final class LocalCopies {
         }
     }
 
-    /** A copy may end at a damaged batch, although intact ones follow. */
-    private static long endOf(Optional<QuarantinedCopy> copy) {
-        return copy.map(QuarantinedCopy::endOffset).orElse(0L);
+    /** Extends a copy that ends at a damaged batch, or is unusable because of one, although intact batches follow. */
+    private static Optional<Content> contentOf(Optional<QuarantinedCopy> copy, Disk disk, Path files)
+            throws IOException {
+        Optional<LostCommands.Skip> skip = LostCommands.findSkip(
+                disk, files, copy.map(QuarantinedCopy::endOffset).orElse(0L));
+        if (skip.isEmpty()) {
+            return copy.map(usable -> new Content(describe(usable).build(), skip));
+        }
+        ReplicaSurvey.Builder survey = copy.map(LocalCopies::describe)
+                .orElseGet(() -> ReplicaSurvey.newBuilder().setQuarantined(true));
+        survey.setLastTerm(skip.get().lastTerm())
+                .setHighWatermark(Math.max(survey.getHighWatermark(), skip.get().committedOffset()))
+                .setEndOffset(skip.get().endOffset());
+        return Optional.of(new Content(survey.build(), skip));
     }
 
     private Optional<QuarantinedCopy> readAsItIs(PartitionId id, RetiredCopy files) throws IOException {
@@ -145,15 +169,33 @@ public final class LocalCopies {
         }
     }
 
-    private ReplicaSurvey.Builder describe(PartitionId id) throws IOException {
-        if (host.quarantined().containsKey(id.asUuid())) {
-            replicas.replaceLostCheckpoint(id);
-            try {
-                replicas.skipUnrebuildable(id, endOf(host.recovery().quarantinedCopy(id.asUuid())));
-            } catch (CorruptLogException unusable) {
-                LOG.warn("a recovery cannot use the replica of partition {}: {}", id, unusable.getMessage());
-            }
+    /** Empty unless the replica has no Raft log in use, and its files are usable. */
+    private Optional<Content> quarantinedContent(PartitionId id) throws IOException {
+        Path files = directory.partition(id);
+        if (!host.quarantined().containsKey(id.asUuid()) || !directory.disk().isDirectory(files)) {
+            quarantined.remove(id);
+            return host.recovery()
+                    .quarantinedCopy(id.asUuid())
+                    .map(copy -> new Content(describe(copy).build(), Optional.empty()));
         }
+        Quarantined known = quarantined.get(id);
+        if (known != null && known.modifiedMs() == directory.disk().lastModifiedMs(files)) {
+            return known.content();
+        }
+        replicas.replaceLostCheckpoint(id);
+        Optional<QuarantinedCopy> copy = host.recovery().quarantinedCopy(id.asUuid());
+        Optional<Content> content;
+        try {
+            content = contentOf(copy, directory.disk(), files);
+        } catch (CorruptLogException unusable) {
+            LOG.warn("a recovery cannot use the replica of partition {}: {}", id, unusable.getMessage());
+            content = Optional.empty();
+        }
+        quarantined.put(id, new Quarantined(directory.disk().lastModifiedMs(files), content));
+        return content;
+    }
+
+    private ReplicaSurvey.Builder describe(PartitionId id) throws IOException {
         ReplicaSurvey.Builder replica = host.recovery()
                 .state(id.asUuid())
                 .flatMap(state -> replicas.find(id)
@@ -162,7 +204,7 @@ public final class LocalCopies {
                                 .setHighWatermark(status.highWatermark())
                                 .setEndOffset(status.logEndOffset())))
                 .orElseGet(() -> describeNotOpen(id.asUuid()));
-        host.recovery().quarantinedCopy(id.asUuid()).ifPresent(copy -> replica.setCopy(describe(copy)));
+        quarantinedContent(id).ifPresent(content -> replica.setCopy(content.survey()));
         return replica;
     }
 
