@@ -155,7 +155,7 @@ final class EventReader {
             return new EventPayload.Other(PlainJson.read(in));
         }
         return switch (function) {
-            case "send", "poll", "txn", "final", "dump", "acquire", "accept" -> new EventPayload.Steps(steps());
+            case "send", "poll", "txn", "final", "dump", "acquire", "accept", "drop" -> new EventPayload.Steps(steps());
             case "commit", "committed", "begin", "end", "trim" -> new EventPayload.Offsets(offsets());
             case "assign", "subscribe", "seek", "joined", "revoked" -> new EventPayload.Keys(keys());
             case "create", "delete", "describe" -> new EventPayload.Topics(topics());
