@@ -190,7 +190,7 @@ public final class LedQueue {
         }
         boolean wakes = room() <= 0;
         for (Acknowledgement each : all) {
-            unfinished(each).forEach(range -> apply(worker, each, range));
+            unfinished(each).toList().forEach(range -> apply(worker, each, range));
             wakes |= each.type() == Acknowledgement.Type.RELEASE;
         }
         return wakes;
@@ -208,23 +208,19 @@ public final class LedQueue {
         return count;
     }
 
-    /** The unfinished records that an acknowledgement names, in no order. */
-    private List<Range<Progress>> unfinished(Acknowledgement named) {
+    /** The unfinished records that an acknowledgement names, in no order. They may be millions, so the stream is lazy. */
+    private Stream<Range<Progress>> unfinished(Acknowledgement named) {
         List<Range<Progress>> held = state.held().within(named.first(), named.end());
         return recordCount(held) == named.end() - named.first()
-                ? held
-                : Stream.concat(held.stream(), state.waiting().within(named.first(), named.end()))
-                        .toList();
+                ? held.stream()
+                : Stream.concat(held.stream(), state.waiting().within(named.first(), named.end()));
     }
 
     private boolean holds(Worker worker, Acknowledgement named) {
-        List<Range<Progress>> unfinished = unfinished(named);
-        for (Range<Progress> range : unfinished) {
-            if (!holds(worker, named.deliveries(), range)) {
-                return false;
-            }
+        if (!unfinished(named).allMatch(range -> holds(worker, named.deliveries(), range))) {
+            return false;
         }
-        long count = recordCount(unfinished);
+        long count = unfinished(named).mapToLong(Range::size).sum();
         return count == named.end() - named.first()
                 || switch (named.type()) {
                     case ACCEPT -> !hasDead(named);

@@ -8,8 +8,11 @@ import io.raftlog.partition.queue.QueueReader.Batch;
 import io.raftlog.partition.queue.QueueReader.Run;
 import io.raftlog.protocol.v1.QueueCounts;
 import io.raftlog.protocol.v1.RetryDeadRecordsResponse;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.LongStream;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -80,13 +83,37 @@ class QueueProperties {
         assertThat(acquire(kafka, 500, records(100))).containsExactly(new Delivery(0, 50, 4, 0));
     }
 
+    /** Kafka 4.3.2 has 15 dead ones too. */
+    @Example
+    void afterFourRestartsOfAConsumerHalfOfTheJobsHaveAnAttemptToSpare() {
+        var kafka = new Worker("kafka", /* sessionBound= */ true);
+        for (int restart = 0; restart < 4; restart++) {
+            acquire(kafka, 500, records(300));
+            run.queue.release(kafka);
+        }
+        Set<Long> failed = new HashSet<>();
+        for (var got = acquire(kafka, 500, records(300)); !got.isEmpty(); got = acquire(kafka, 500, records(300))) {
+            got.stream()
+                    .flatMapToLong(each -> LongStream.range(each.first(), each.end()))
+                    .forEach(offset -> {
+                        var type = offset % 10 == 0 && failed.add(offset)
+                                ? Acknowledgement.Type.RELEASE
+                                : Acknowledgement.Type.ACCEPT;
+                        run.queue.acknowledge(kafka, List.of(new Acknowledgement(offset, offset + 1, type, 0, 0)));
+                    });
+        }
+
+        assertThat(run.queue.status(300, 300, false).getCounts())
+                .isEqualTo(QueueCounts.newBuilder().setDead(15).build());
+    }
+
     @Example
     void scatteredFailuresTakeAFewBytesEachHoldUpNoOtherRecordAndCanAllBeRetried() {
         int failures = 5_000;
         Reader log = records(3 * failures + 1);
         failScattered(failures, log);
 
-        assertThat(run.leader.get("jobs").heapBytes()).isLessThan(2 * failures * 8L);
+        assertThat(run.leader.get("jobs").heapBytes()).isLessThan(2L * failures * 8);
         assertThat(acquire(A, 10, log)).containsExactly(new Delivery(3L * failures, 3L * failures + 1, 1, 0));
         assertThat(run.queue.status(Long.MAX_VALUE, log.endOffset(), false).getCounts())
                 .isEqualTo(QueueCounts.newBuilder()
