@@ -279,6 +279,35 @@ class QueueTest {
         }
     }
 
+    @Test
+    @LongRunning("two lock durations")
+    void aWorkerThatReachesNoLeaderInterruptsItsJob(ClusterControl cluster) throws Exception {
+        write(1);
+        var begun = new CountDownLatch(1);
+        var interrupted = new CountDownLatch(1);
+        Subscription worker = work(
+                record -> {
+                    try {
+                        begun.countDown();
+                        interrupted.await();
+                    } finally {
+                        interrupted.countDown();
+                    }
+                },
+                HandlerOptions.defaults());
+        try (worker) {
+            until(() -> begun.getCount() == 0);
+            cluster.nodes().forEach(cluster::pause);
+            try {
+                until(() -> interrupted.getCount() == 0);
+            } finally {
+                cluster.nodes().forEach(cluster::resume);
+                interrupted.countDown();
+            }
+            awaitCounts(new QueueCounts(0, 0, 0, 0, 0, 0));
+        }
+    }
+
     private static void signal(Process process, String name) throws Exception {
         assertThat(new ProcessBuilder("kill", "-" + name, String.valueOf(process.pid()))
                         .start()

@@ -35,6 +35,13 @@ public final class QueueJobs {
     private static final Logger LOG = LoggerFactory.getLogger(QueueJobs.class);
 
     private static final int RENEWALS_PER_LOCK = 3;
+
+    /**
+     * A job without a confirmed renewal for this many lock durations is taken for lost. A new leader leaves it to its worker for one lock
+     * duration from its election, which follows the last renewal by less than another.
+     */
+    private static final int LOCKS_UNTIL_LOST = 2;
+
     private static final int MAX_ENTRIES = 4_000;
 
     /** A record that the worker holds. */
@@ -42,6 +49,7 @@ public final class QueueJobs {
         private final long startedNanos;
         private Delivery delivery;
         private long renewedNanos;
+        private long confirmedNanos;
 
         /** RENEW while the handler runs. */
         private AcknowledgeRecordsRequest.Type outcome = AcknowledgeRecordsRequest.Type.TYPE_RENEW;
@@ -50,7 +58,7 @@ public final class QueueJobs {
         /** Whether the handler still runs, although the worker no longer holds the record. */
         private boolean abandoned;
 
-        /** Whether the leader has refused to renew the lock, so that the job's outcome no longer counts. */
+        /** Whether the lock could not be renewed, so that the job's outcome no longer counts. */
         private volatile boolean lost;
 
         /** The handler's thread while it runs. Guarded by this. */
@@ -60,6 +68,7 @@ public final class QueueJobs {
             this.delivery = delivery;
             this.startedNanos = nowNanos;
             this.renewedNanos = nowNanos;
+            this.confirmedNanos = nowNanos;
         }
 
         /** Whether another worker may have the record by now. */
@@ -142,6 +151,7 @@ public final class QueueJobs {
         if (held != null && delivery.count() > held.delivery.count() && delivery.retries() == held.delivery.retries()) {
             held.delivery = delivery;
             held.renewedNanos = nowNanos;
+            held.confirmedNanos = nowNanos;
             return Optional.empty();
         }
         jobs.put(job.key(), job);
@@ -167,7 +177,7 @@ public final class QueueJobs {
      */
     public void tick(long nowNanos, boolean isClosing) {
         closing = isClosing;
-        jobs.values().removeIf(job -> abandonIfOverdue(job, nowNanos));
+        jobs.values().removeIf(job -> abandonIfOverdue(job, nowNanos) || abandonIfCutOff(job, nowNanos));
         Map<PartitionId, List<Sent>> due = new HashMap<>();
         for (Job job : jobs.values()) {
             boolean renews = nowNanos - job.renewedNanos >= renewalNanos;
@@ -193,6 +203,16 @@ public final class QueueJobs {
                 job.delivery.record().offset(),
                 settings.queue(),
                 settings.progressTimeout());
+        abandon(job);
+        return true;
+    }
+
+    private boolean abandonIfCutOff(Job job, long nowNanos) {
+        if (!job.isRunning() || nowNanos - job.confirmedNanos < LOCKS_UNTIL_LOST * RENEWALS_PER_LOCK * renewalNanos) {
+            return false;
+        }
+        warn(job.delivery, "no leader has renewed its lock, so its handler is interrupted");
+        job.lost = true;
         abandon(job);
         return true;
     }
@@ -236,6 +256,7 @@ public final class QueueJobs {
     }
 
     private void confirmed(Sent sent) {
+        sent.job().confirmedNanos = router.clock().nanoTime();
         if (sent.type() != AcknowledgeRecordsRequest.Type.TYPE_RENEW) {
             jobs.remove(sent.job().key(), sent.job());
         }
@@ -250,7 +271,9 @@ public final class QueueJobs {
         if (wasDeliveredAgain || !jobs.remove(job.key(), job)) {
             return;
         }
-        warn(sent, job.isRunning() ? "its lock has expired, so its handler is interrupted" : "its lock has expired");
+        warn(
+                sent.delivery(),
+                job.isRunning() ? "its lock has expired, so its handler is interrupted" : "its lock has expired");
         if (job.isRunning()) {
             job.lost = true;
             abandon(job);
@@ -259,14 +282,13 @@ public final class QueueJobs {
 
     /** The entry is sent again, because a partition without a leader keeps its records for their workers. */
     private void failed(Sent sent, Failure failure) {
-        warn(sent, failure.toString());
+        warn(sent.delivery(), failure.toString());
         if (sent.type() != AcknowledgeRecordsRequest.Type.TYPE_RENEW && (closing || QueueMembership.isFinal(failure))) {
             jobs.remove(sent.job().key(), sent.job());
         }
     }
 
-    private void warn(Sent sent, String problem) {
-        Delivery delivery = sent.delivery();
+    private void warn(Delivery delivery, String problem) {
         warnings.log(
                 "acknowledgement",
                 delivery.partition().toString(),
