@@ -243,9 +243,12 @@ public final class LedQueue {
             return range.value().isReleased() && deliveries > 0 && isLatest;
         }
         for (Range<Lock> lock : locks.within(range.first(), range.end())) {
-            if (!(lock.value().isInherited()
-                    ? isLatest
-                    : lock.value().holder().equals(worker.id()) && (isLatest || deliveries == 0))) {
+            // A session outlasts a term only if its node is elected again. Its worker is then all but certain to be the
+            // holder.
+            boolean mayBeHolder = lock.value().isInherited()
+                    ? isLatest || range.value().sessionBound()
+                    : lock.value().holder().equals(worker.id());
+            if (!mayBeHolder || !(isLatest || deliveries == 0)) {
                 return false;
             }
         }

@@ -675,7 +675,7 @@ final class QueueSimulation {
             return entry.released && entry.deliveries == sent.deliveries();
         }
         return entry.holder.equals(INHERITED)
-                ? entry.deliveries == Math.max(1, sent.deliveries())
+                ? entry.deliveries == Math.max(1, sent.deliveries()) || (sent.deliveries() == 0 && entry.sessionBound)
                 : entry.holder.equals(worker.id()) && (sent.deliveries() == 0 || sent.deliveries() == entry.deliveries);
     }
 
