@@ -20,7 +20,7 @@ class PartitionReplayTest {
             ProducerTable$Cursor.next   4  a damaged checkpoint
             PartitionState.producers    1  only a leader has a speculative state
             Ranges.overlapping          1  only a leader asks for an empty range
-            PackedRanges.encode         1  a container without rules; see PackedRangesProperties
+            PackedRanges.haveSameCounts 1  a container without rules; see PackedRangesProperties
             PackedRanges.store          2  a container without rules
             PackedRanges.within         2  a container without rules
             PartitionLogCommandCodec.decode  1  level 2

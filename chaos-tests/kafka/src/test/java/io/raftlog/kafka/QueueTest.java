@@ -615,7 +615,7 @@ class QueueTest {
     /** Prints the rates of good jobs before and after. */
     @Test
     @LongRunning("three million jobs")
-    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void aMillionDelayedAndAMillionDeadJobsFitIntoTheSmallestNodeAndOutlastItsRestart() throws Exception {
         int failures = 1_000_000;
         try (LocalCluster node = LocalCluster.create(

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  *   flags and gap 1 | gap, if it is 31 or more | size | status | deliveries | retries | excused | difference of the times
  * </pre>
  *
- * The upper three bits of the first byte tell whether the size, the four counts and the time follow. If not, the size is 1, and
- * the others are as before.
+ * The upper three bits of the first byte tell whether the size, the counts and the time follow. If not, the size is 1, and
+ * the others are as before. Two kinds of ranges often alternate, such as delayed and retried ones. So the status 0 stands alone, and
+ * returns to the counts and the time that were last replaced.
  *
  * <p>Not thread-safe. Each {@code first} is inclusive, and each {@code end} exclusive.
  */
@@ -44,6 +45,9 @@ final class PackedRanges {
     private static final int HAS_SIZE = 0x20;
     private static final int HAS_COUNTS = 0x40;
     private static final int HAS_TIME = 0x80;
+
+    /** The status of finished records, which no page has. */
+    private static final int RETURN = Status.FINISHED_VALUE;
 
     /** The times are the extremes of {@link Progress#notBeforeMs}. */
     private record Page(
@@ -201,8 +205,10 @@ final class PackedRanges {
         if (value != null) {
             append(ranges, new Range<>(first, end, value));
         }
-        above.forEach(range -> append(ranges, range));
-        store(from, to, ranges);
+        if (value != null || removed > 0) {
+            above.forEach(range -> append(ranges, range));
+            store(from, to, ranges);
+        }
         return removed;
     }
 
@@ -247,16 +253,16 @@ final class PackedRanges {
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         long end = 0;
         Progress before = Progress.NEW;
+        Progress replaced = Progress.NEW;
         try {
             for (Range<Progress> range : ranges) {
                 Progress value = range.value();
                 long gap = range.first() - end;
                 boolean hasSize = range.size() > 1;
-                boolean hasCounts = value.status() != before.status()
-                        || value.deliveries() != before.deliveries()
-                        || value.retries() != before.retries()
-                        || value.excused() != before.excused();
-                boolean hasTime = value.notBeforeMs() != before.notBeforeMs();
+                boolean hasCounts = !haveSameCounts(value, before);
+                boolean returns = hasCounts && haveSameCounts(value, replaced);
+                long baseMs = (returns ? replaced : before).notBeforeMs();
+                boolean hasTime = value.notBeforeMs() != baseMs;
                 out.write((byte) (Math.min(gap, LONG_GAP)
                         | (hasSize ? HAS_SIZE : 0)
                         | (hasCounts ? HAS_COUNTS : 0)
@@ -267,16 +273,19 @@ final class PackedRanges {
                 if (hasSize) {
                     out.writeUInt64NoTag(range.size());
                 }
-                if (hasCounts) {
+                if (returns) {
+                    out.writeUInt32NoTag(RETURN);
+                } else if (hasCounts) {
                     out.writeUInt32NoTag(value.status().getNumber());
                     out.writeUInt32NoTag(value.deliveries());
                     out.writeUInt32NoTag(value.retries());
                     out.writeUInt32NoTag(value.excused());
                 }
                 if (hasTime) {
-                    out.writeSInt64NoTag(value.notBeforeMs() - before.notBeforeMs());
+                    out.writeSInt64NoTag(value.notBeforeMs() - baseMs);
                 }
                 end = range.end();
+                replaced = hasCounts ? before : replaced;
                 before = value;
             }
         } catch (IOException e) {
@@ -285,20 +294,37 @@ final class PackedRanges {
         return UnsafeByteOperations.unsafeWrap(Arrays.copyOf(bytes, out.getTotalBytesWritten()));
     }
 
+    private static boolean haveSameCounts(Progress one, Progress other) {
+        return one.status() == other.status()
+                && one.deliveries() == other.deliveries()
+                && one.retries() == other.retries()
+                && one.excused() == other.excused();
+    }
+
     private static List<Range<Progress>> decode(ByteString bytes) {
         List<Range<Progress>> ranges = new ArrayList<>(PAGE_RANGES);
         CodedInputStream in = bytes.newCodedInput();
         long end = 0;
         Progress value = Progress.NEW;
+        Progress replaced = Progress.NEW;
         try {
             while (!in.isAtEnd()) {
                 int flags = in.readRawByte();
                 long first = end + ((flags & LONG_GAP) == LONG_GAP ? in.readUInt64() : flags & LONG_GAP);
                 end = first + ((flags & HAS_SIZE) == 0 ? 1 : in.readUInt64());
                 if ((flags & HAS_COUNTS) != 0) {
-                    Status status = Objects.requireNonNull(Status.forNumber(in.readUInt32()));
-                    value = new Progress(
-                            status, in.readUInt32(), in.readUInt32(), in.readUInt32(), false, value.notBeforeMs());
+                    Progress before = value;
+                    int status = in.readUInt32();
+                    value = status == RETURN
+                            ? replaced
+                            : new Progress(
+                                    Objects.requireNonNull(Status.forNumber(status)),
+                                    in.readUInt32(),
+                                    in.readUInt32(),
+                                    in.readUInt32(),
+                                    false,
+                                    before.notBeforeMs());
+                    replaced = before;
                 }
                 if ((flags & HAS_TIME) != 0) {
                     value = value.availableAt(value.notBeforeMs() + in.readSInt64());

@@ -130,6 +130,7 @@ class QueueProperties {
             from = page.getNextOffset();
         } while (from != 0);
         assertThat(retried).isEqualTo(failures);
+        assertThat(run.leader.get("jobs").heapBytes()).isLessThan(2L * failures * 8);
         assertThat(new PartitionQueues(run.follower.toProto(), 0).toProto()).isEqualTo(run.leader.toProto());
     }
 
