@@ -21,6 +21,7 @@ import io.raftlog.model.MirrorReport;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.Slow;
+import io.raftlog.tools.console.groups.GroupRow;
 import io.raftlog.tools.console.web.Access;
 import io.raftlog.tools.console.web.Links;
 import java.io.IOException;
@@ -31,6 +32,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -108,6 +111,14 @@ class TopicAndGroupPagesTest {
                 .untilAsserted(() -> assertThat(console.page("/"))
                         .containsSubsequence(
                                 "Mirrored topics", "stopped", "4,321", "copy/0 stopped at offset 10: &lt;why"));
+        var ownGroup = new GroupRow(
+                admin.listGroupLags().join().stream()
+                        .filter(group -> group.groupId().equals(MirrorReport.GROUP))
+                        .findAny()
+                        .orElseThrow(),
+                OptionalLong.of(1),
+                Optional.empty());
+        assertThat(ownGroup.lags()).isFalse();
         admin.deleteTopic("copy").join();
     }
 

@@ -39,12 +39,12 @@ final class Dashboard {
             new Panel(
                     "Consumer lag, seconds",
                     "s",
-                    "max by (group, topic) (raftlog_group_lag_seconds{$in})",
+                    "max by (group, topic) (raftlog_group_lag_seconds{$in,group!=\"raftlog-mirror\"})",
                     "{{group}} {{topic}}"),
             new Panel(
                     "Consumer lag, records",
                     "short",
-                    "max by (group, topic) (raftlog_group_lag_records{$in})",
+                    "max by (group, topic) (raftlog_group_lag_records{$in,group!=\"raftlog-mirror\"})",
                     "{{group}} {{topic}}"),
             new Panel(
                     "Rebalances",

@@ -1,6 +1,7 @@
 package io.raftlog.tools.console.groups;
 
 import io.raftlog.client.admin.GroupLagListing;
+import io.raftlog.model.MirrorReport;
 import io.raftlog.tools.console.web.Cells;
 import io.raftlog.tools.console.web.Links;
 import java.time.Duration;
@@ -48,9 +49,9 @@ public record GroupRow(GroupLagListing group, OptionalLong records, Optional<Dur
         return rows;
     }
 
-    /** Whether the group has lag, or may have. */
+    /** Whether the group has lag, or may have. The offsets of the mirror's own group are reports, and no positions. */
     public boolean lags() {
-        return records.orElse(1) > 0;
+        return records.orElse(1) > 0 && !group.groupId().equals(MirrorReport.GROUP);
     }
 
     public String name() {
