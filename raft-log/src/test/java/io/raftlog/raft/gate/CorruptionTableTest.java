@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -291,8 +292,8 @@ class CorruptionTableTest {
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {15, 22})
-    void aFlippedEpochCostsARecoveryOnlyItsBatch(long offset) throws Exception {
+    @CsvSource({"15, true", "21, false", "22, false"})
+    void aFlippedEpochCostsARecoveryAtMostItsBatch(long offset, boolean isInJournal) throws Exception {
         ReplicaFiles files = killedAfterACheckpoint(100);
         int epochPosition = 12;
         files.flip(files.records(), files.positionOf(offset) + epochPosition);
@@ -302,8 +303,11 @@ class CorruptionTableTest {
             assertThat(partition.start(ReplicaHistory.UNKNOWN)).isPresent();
             partition.takeOver(2_000_000);
             assertThat(partition.repairFrom(List.of()).asRanges())
-                    .containsExactly(Range.closedOpen(offset, offset + 1));
+                    .containsExactlyElementsOf(isInJournal ? List.of() : List.of(Range.closedOpen(offset, offset + 1)));
             assertThat(partition.endOffset()).isEqualTo(23);
+            if (isInJournal) {
+                assertThat(partition.readAll()).hasSize(23);
+            }
         }
     }
 
