@@ -94,7 +94,9 @@ class MonitoringTest {
             "group_lag_seconds",
             "group_rebalances_total",
             "queue_records",
-            "queue_deleted_records");
+            "queue_deleted_records",
+            "queue_retention_ratio",
+            "queue_limited");
 
     @TempDir
     private static Path folder;
@@ -197,7 +199,7 @@ class MonitoringTest {
                     new ObjectMapper(new YAMLFactory()).readTree(alerts()).at("/groups/0/rules")) {
                 // A false PromQL comparison has an empty result. With "bool" it yields 0, provided that its metrics
                 // exist.
-                prometheus.awaitNumber(rule.get("expr").asText().replaceAll(" (==|<|>) ", " $1 bool "));
+                prometheus.awaitNumber(rule.get("expr").asText().replaceAll(" (==|<|>=|>) ", " $1 bool "));
             }
             prometheus.awaitNumber(
                     "ALERTS{alertname=\"RaftlogNodeNeedsAttention\", node=\"3\", code=\"" + CODE + "\"}");
