@@ -2,6 +2,7 @@ package io.raftlog.client.fake;
 
 import com.google.protobuf.Message;
 import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.internal.RoutedClient;
@@ -13,6 +14,8 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.AcknowledgeRecordsRequest;
+import io.raftlog.protocol.v1.AcknowledgeRecordsResponse;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.AlterTopicResponse;
 import io.raftlog.protocol.v1.CreateTopicRequest;
@@ -48,18 +51,25 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** A cluster of fake nodes. They run in one process and share the same topic objects. */
 public final class FakeCluster implements AutoCloseable {
+    /** A request of a worker, to which the test responds. */
+    public record PendingAcknowledgement(
+            AcknowledgeRecordsRequest request, StreamObserver<AcknowledgeRecordsResponse> response) {}
+
     /** Handles one batch of a produce request. The default appends and acknowledges it. */
     public interface ProduceFault {
         CompletableFuture<ProduceResponse> apply(FakeNode node, FakePartition partition, ByteBuffer batch);
     }
 
+    private final BlockingQueue<PendingAcknowledgement> acknowledgements = new LinkedBlockingQueue<>();
     private final Map<Integer, FakeNode> nodes = new TreeMap<>();
     private final Map<String, List<FakePartition>> topics = new TreeMap<>();
     private final AtomicLong producerIds = new AtomicLong(1000);
@@ -188,6 +198,10 @@ public final class FakeCluster implements AutoCloseable {
     /** Transforms every response of every node. */
     public void onResponse(UnaryOperator<Message> newResponses) {
         responses = newResponses;
+    }
+
+    public BlockingQueue<PendingAcknowledgement> acknowledgements() {
+        return acknowledgements;
     }
 
     public FakeGroups groups() {

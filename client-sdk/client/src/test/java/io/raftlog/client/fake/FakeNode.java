@@ -7,6 +7,8 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.v1.AcknowledgeRecordsRequest;
+import io.raftlog.protocol.v1.AcknowledgeRecordsResponse;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.FetchRequest;
 import io.raftlog.protocol.v1.FetchResponse;
@@ -16,6 +18,7 @@ import io.raftlog.protocol.v1.ListOffsetsRequest;
 import io.raftlog.protocol.v1.ListOffsetsResponse;
 import io.raftlog.protocol.v1.ProduceRequest;
 import io.raftlog.protocol.v1.ProduceResponse;
+import io.raftlog.protocol.v1.QueuesGrpc;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -81,6 +84,7 @@ public final class FakeNode {
                     .addService(ServerInterceptors.intercept(
                             new FakeClusterService(cluster, this), new ResponseInterceptor(cluster)))
                     .addService(cluster.groups().serviceOf(cluster, this))
+                    .addService(new QueueService())
                     .build()
                     .start();
             port = started.getPort();
@@ -194,6 +198,14 @@ public final class FakeNode {
                 broken = true;
                 responses.onCompleted();
             }
+        }
+    }
+
+    private final class QueueService extends QueuesGrpc.QueuesImplBase {
+        @Override
+        public void acknowledgeRecords(
+                AcknowledgeRecordsRequest request, StreamObserver<AcknowledgeRecordsResponse> response) {
+            cluster.acknowledgements().add(new FakeCluster.PendingAcknowledgement(request, response));
         }
     }
 

@@ -15,13 +15,13 @@ import io.raftlog.protocol.v1.QueuesGrpc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The records that a worker holds, from their delivery until their acknowledgement is confirmed. It renews their locks, and
- * sends the acknowledgements of a partition in one request at a time.
+ * sends the acknowledgements of a partition in one request at a time, unless that request is slow.
  */
 public final class QueueJobs {
     private static final Logger LOG = LoggerFactory.getLogger(QueueJobs.class);
@@ -44,6 +44,9 @@ public final class QueueJobs {
 
     private static final int MAX_ENTRIES = 4_000;
 
+    /** A request holds back the next one of its partition for at most this long. Its retries could otherwise outlast the locks of the others. */
+    private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     /** A record that the worker holds. */
     public static final class Job {
         private final long startedNanos;
@@ -55,6 +58,9 @@ public final class QueueJobs {
         private AcknowledgeRecordsRequest.Type outcome = AcknowledgeRecordsRequest.Type.TYPE_RENEW;
 
         private Duration delay = Duration.ZERO;
+        /** Whether a request with its outcome is in flight. */
+        private boolean isOutcomeInFlight;
+
         /** Whether the handler still runs, although the worker no longer holds the record. */
         private boolean abandoned;
 
@@ -115,7 +121,9 @@ public final class QueueJobs {
     private final WorkerSettings settings;
     private final Consumer<Delivery> onAccepted;
     private final Map<Key, Job> jobs = new LinkedHashMap<>();
-    private final Set<PartitionId> inFlight = new HashSet<>();
+    /** When the latest request of a partition was sent, while it is in flight. */
+    private final Map<PartitionId, Long> inFlight = new HashMap<>();
+
     private final ThrottledLog warnings;
     private long renewalNanos;
     private int running;
@@ -181,15 +189,18 @@ public final class QueueJobs {
         Map<PartitionId, List<Sent>> due = new HashMap<>();
         for (Job job : jobs.values()) {
             boolean renews = nowNanos - job.renewedNanos >= renewalNanos;
-            if ((renews || !job.isRunning()) && !inFlight.contains(job.delivery.id())) {
+            Long sentNanos = inFlight.get(job.delivery.id());
+            if ((job.isRunning() ? renews : !job.isOutcomeInFlight)
+                    && (sentNanos == null || nowNanos - sentNanos >= MAX_WAIT_NANOS)) {
                 List<Sent> entries = due.computeIfAbsent(job.delivery.id(), first -> new ArrayList<>());
                 if (entries.size() < MAX_ENTRIES) {
                     entries.add(new Sent(job, job.delivery, job.outcome));
                     job.renewedNanos = nowNanos;
+                    job.isOutcomeInFlight = !job.isRunning();
                 }
             }
         }
-        due.forEach(this::send);
+        due.forEach((partition, entries) -> send(partition, entries, nowNanos));
     }
 
     private boolean abandonIfOverdue(Job job, long nowNanos) {
@@ -223,7 +234,7 @@ public final class QueueJobs {
         job.interrupt();
     }
 
-    private void send(PartitionId partition, List<Sent> entries) {
+    private void send(PartitionId partition, List<Sent> entries, long nowNanos) {
         var request = AcknowledgeRecordsRequest.newBuilder()
                 .setQueue(settings.queue())
                 .setMemberId(ByteStrings.of(settings.memberId()))
@@ -233,7 +244,7 @@ public final class QueueJobs {
                 .setType(sent.type())
                 .setCount(sent.delivery().count())
                 .setDelayMs(sent.job().delay.toMillis()));
-        inFlight.add(partition);
+        inFlight.put(partition, nowNanos);
         router.callLeader(
                         partition,
                         QueuesGrpc.getAcknowledgeRecordsMethod(),
@@ -241,8 +252,14 @@ public final class QueueJobs {
                         response -> Set.copyOf(response.getRefusedList()))
                 .whenCompleteAsync(
                         (refused, thrown) -> {
-                            inFlight.remove(partition);
+                            inFlight.remove(partition, nowNanos);
                             for (int i = 0; i < entries.size(); i++) {
+                                if (entries.get(i).type() != AcknowledgeRecordsRequest.Type.TYPE_RENEW) {
+                                    entries.get(i).job().isOutcomeInFlight = false;
+                                } else if (!entries.get(i).job().isRunning()) {
+                                    continue; // The outcome may have overtaken this renewal, and its own response
+                                    // decides.
+                                }
                                 if (thrown != null) {
                                     failed(entries.get(i), CallFailedException.failureOf(thrown));
                                 } else if (refused.contains(i)) {
