@@ -31,7 +31,8 @@ record AppendBatch(List<CompletableFuture<LogEntryProto>> reads, long bytes, Com
     private static final long RETRY_BACKOFF_MS = 500;
 
     /**
-     * Begins to read the entries from {@code firstIndex} on, inclusive.
+     * Begins to read the entries from {@code firstIndex} on, inclusive. They are of one term, because a follower may have to apply a term's last
+     * entry, a truncation, before it accepts the next term's data.
      *
      * @param log returns an entry without its data, or null beyond the end
      */
@@ -42,11 +43,16 @@ record AppendBatch(List<CompletableFuture<LogEntryProto>> reads, long bytes, Com
             throws IOException {
         List<CompletableFuture<LogEntryProto>> reads = new ArrayList<>();
         long bytes = 0;
+        long term = 0;
         while (reads.size() < MAX_ENTRIES) {
             LogEntryProto entry = log.apply(firstIndex + reads.size());
-            if (entry == null || (bytes > 0 && bytes + LogProtoUtils.getSerializedSize(entry) > MAX_BYTES)) {
+            if (entry == null
+                    || (bytes > 0
+                            && (entry.getTerm() != term
+                                    || bytes + LogProtoUtils.getSerializedSize(entry) > MAX_BYTES))) {
                 break;
             }
+            term = entry.getTerm();
             bytes += LogProtoUtils.getSerializedSize(entry);
             reads.add(
                     LogProtoUtils.isStateMachineDataEmpty(entry)
