@@ -17,6 +17,7 @@ import io.raftlog.broker.api.ListOffsetsHandler;
 import io.raftlog.broker.api.MemberReservations;
 import io.raftlog.broker.api.MembershipHandler;
 import io.raftlog.broker.api.MetadataHandler;
+import io.raftlog.broker.api.MomentHandler;
 import io.raftlog.broker.api.NodeStatusHandler;
 import io.raftlog.broker.api.PendingAppends;
 import io.raftlog.broker.api.ProduceHandler;
@@ -457,6 +458,19 @@ record Serving(
                 () -> securityStatus(node, listeners),
                 threads.requests());
         node.resources().add(securityPeers.serve());
+        var transactionHandler =
+                new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, node.authorizer(), clock);
+        var moments = new MomentHandler(
+                config.nodeId(),
+                transactionHandler,
+                shared.coordinator(),
+                leaderQueries,
+                metadata,
+                consensus.host().peers().port(),
+                consensus.liveness()::suspects,
+                node.clock(),
+                System::nanoTime);
+        node.resources().add(moments.serve(threads.requests()));
         return new Handlers(
                 produce,
                 fetch,
@@ -487,7 +501,8 @@ record Serving(
                         node.clock(),
                         System::nanoTime),
                 queues,
-                new TransactionHandler(transactions, shared.coordinator()::epoch, metadata, node.authorizer(), clock),
+                transactionHandler,
+                moments,
                 new SecurityHandler(
                         metadata,
                         securityPeers,

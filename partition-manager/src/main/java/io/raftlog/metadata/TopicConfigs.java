@@ -33,9 +33,10 @@ public final class TopicConfigs {
 
     public static final String LEADER_RACKS = "leader.racks";
     public static final String MIRROR_SOURCE = "mirror.source";
+    public static final String MIRROR_PROMOTED = "mirror.promoted";
 
     /** The settings that Kafka does not have. They are listed only for topics that set them. */
-    public static final Set<String> NOT_IN_KAFKA = Set.of(LEADER_RACKS, MIRROR_SOURCE);
+    public static final Set<String> NOT_IN_KAFKA = Set.of(LEADER_RACKS, MIRROR_SOURCE, MIRROR_PROMOTED);
 
     private static final int MAX_LEADER_RACKS = 16;
 
@@ -178,7 +179,14 @@ public final class TopicConfigs {
                     "",
                     ConfigDef.Importance.LOW,
                     "CLUSTER/TOPIC_ID of the topic that this one mirrors. raftlog mirror and raftlog restore set it, and"
-                            + " a promotion removes it. Until then producers are refused, and retention is off.");
+                            + " a promotion removes it. Until then producers are refused, and retention is off.")
+            .define(
+                    MIRROR_PROMOTED,
+                    ConfigDef.Type.STRING,
+                    "",
+                    ConfigDef.Importance.LOW,
+                    "From which topic this one was promoted, when, and up to which offsets the two are equal. raftlog mirror promote sets it, so"
+                            + " that the way back need not compare the records before.");
 
     private TopicConfigs() {}
 

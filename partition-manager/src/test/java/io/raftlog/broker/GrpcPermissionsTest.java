@@ -104,6 +104,7 @@ class GrpcPermissionsTest {
             Produce | partition {topic_id: $orders} batches: $batch | write topic orders
             AppendCopies | partition {topic_id: $mirrored} source: "a/b" batches: $copy | write topic mirrored, alter topic mirrored
             AppendCopies | partition {topic_id: $mirrored} source: "a/b" log_start_offset: 1 | write topic mirrored, alter topic mirrored, delete topic mirrored
+            TruncateCopy | partition {topic_id: $mirrored} source: "a/b" dry_run: true | alter topic mirrored, delete topic mirrored
             Fetch | max_bytes: 999 partitions {partition {topic_id: $orders} max_bytes: 999} | read topic orders
             ListOffsets | partitions {partition {topic_id: $orders} latest: true} | describe topic orders
             CommitOffsets | group_id: "idle" offsets {partition {topic_id: $orders} offset: 1} | read group idle, read topic orders
@@ -126,6 +127,8 @@ class GrpcPermissionsTest {
             AcknowledgeRecords | queue: "jobs" member_id: $member partition {topic_id: $orders} entries {type: TYPE_REJECT count: 1} | read group jobs, read topic orders
             ListDeadRecords | queue: "jobs" partition {topic_id: $orders} | describe group jobs, describe topic orders
             RetryDeadRecords | queue: "jobs" partition {topic_id: $orders} end_offset: 1 | read group jobs, read topic orders
+            ExportQueue | queue: "jobs" partition {topic_id: $orders} | describe group jobs, describe topic orders
+            ImportQueue | queue: "jobs" partition {topic_id: $orders} | read group jobs, read topic orders
             TrimPartition | partition {topic_id: $orders} before_offset: 1 | delete topic orders
             GroupHeartbeat | group_id: "busy" member_id: $member rebalance_timeout_ms: 60000 subscription {topics: "orders"} owned {} | read group busy, describe topic orders
             AwaitAssignmentChange | group_id: "busy" member_id: $member | read group busy
@@ -133,6 +136,7 @@ class GrpcPermissionsTest {
             ListTransactions | |
             HoldTransactions | | alter cluster
             HoldTransactions | | cluster-action cluster
+            TakeMoment | topic_ids: $orders | read topic orders
             AwaitMarkers | | describe topic *
             AwaitMarkers | topic_ids: $orders | describe topic orders
             AbortTransaction | transactional_id: "busy/$uuid" | read group busy

@@ -1,5 +1,7 @@
 package io.raftlog.log;
 
+import com.google.common.collect.Streams;
+import io.raftlog.record.RecordBatches;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
@@ -23,6 +25,14 @@ record BatchesInMemory(ByteBuffer bytes) implements StoredBatches {
 
     @Override
     public void prefetch() {}
+
+    @Override
+    public boolean mayHaveAdjacentGaps() {
+        return Streams.stream(RecordBatches.in(read()))
+                        .filter(batch -> batch.count() == 0)
+                        .count()
+                > 1;
+    }
 
     @Override
     public long transferTo(WritableByteChannel target, long from) throws IOException {

@@ -1,5 +1,6 @@
 package io.raftlog.log;
 
+import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
@@ -30,6 +31,14 @@ record JoinedBatches(StoredBatches first, StoredBatches second) implements Store
     public void prefetch() throws IOException {
         first.prefetch();
         second.prefetch();
+    }
+
+    @Override
+    public boolean mayHaveAdjacentGaps() throws IOException {
+        // The first range has the empty batches that a read has passed.
+        return second.mayHaveAdjacentGaps()
+                || first.sizeInBytes() > RecordBatch.HEADER_BYTES
+                || second.sizeInBytes() % RecordBatch.HEADER_BYTES == 0;
     }
 
     @Override

@@ -11,9 +11,23 @@ import java.util.Optional;
  * @param segmentMs the active segment is sealed this long after its first record, even if it is not full
  * @param retention the retention policy; empty if segments are never deleted by age or size
  * @param compaction the compaction policy; empty if the log is not compacted
+ * @param mirror whether the log is a copy of another, so that its compaction limit applies
  */
 public record LogPolicy(
-        int segmentBytes, long segmentMs, Optional<RetentionPolicy> retention, Optional<CompactionPolicy> compaction) {
+        int segmentBytes,
+        long segmentMs,
+        Optional<RetentionPolicy> retention,
+        Optional<CompactionPolicy> compaction,
+        boolean mirror) {
+    /** The policy of a log that is no mirror. */
+    public LogPolicy(
+            int segmentBytes,
+            long segmentMs,
+            Optional<RetentionPolicy> retention,
+            Optional<CompactionPolicy> compaction) {
+        this(segmentBytes, segmentMs, retention, compaction, false);
+    }
+
     public LogPolicy {
         if (segmentBytes <= 0 || segmentMs <= 0) {
             throw new IllegalArgumentException(

@@ -116,6 +116,22 @@ public final class PartitionLog implements Closeable {
                 .map(present -> Math.min(present, recorded));
     }
 
+    /** Durably deletes all files of a log that is not open, so that it begins at offset 0 again. After a crash the call must be repeated. */
+    public static void deleteFiles(Disk disk, Path directory) throws IOException {
+        for (String name : disk.list(directory)) {
+            if (SegmentFiles.baseOfLog(name)
+                            .or(() -> SegmentFiles.baseOfIndex(name))
+                            .or(() -> SegmentFiles.baseOfSwap(name))
+                            .isPresent()
+                    || name.startsWith(FirstSegment.NAME)
+                    || name.equals(RemovedTombstones.NAME)
+                    || name.equals(CompactionProgress.FILE)) {
+                disk.delete(directory.resolve(name));
+            }
+        }
+        disk.syncDirectory(directory);
+    }
+
     public Path directory() {
         return directory;
     }

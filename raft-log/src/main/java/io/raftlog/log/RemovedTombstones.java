@@ -13,7 +13,7 @@ import java.nio.file.Path;
  * ends before this offset cannot be continued with this log's batches: it would keep the records that those have deleted.
  */
 public final class RemovedTombstones {
-    private static final String NAME = "tombstones.removed";
+    static final String NAME = "tombstones.removed";
 
     /** The ASCII bytes {@code RLRT}. */
     private static final int MAGIC = 0x524C5254;

@@ -2,6 +2,7 @@ package io.raftlog.log;
 
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.StagingBuffers;
+import io.raftlog.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
@@ -13,6 +14,7 @@ final class SegmentSlice implements StoredBatches {
     private final Segment.Range range;
     private final LogInspection inspection;
     private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile boolean hasAdjacentGaps;
     private volatile boolean verified;
 
     /** @param range its segment is retained by the caller; {@link #close} releases it */
@@ -52,6 +54,12 @@ final class SegmentSlice implements StoredBatches {
         }
     }
 
+    @Override
+    public boolean mayHaveAdjacentGaps() throws IOException {
+        prefetch();
+        return hasAdjacentGaps;
+    }
+
     /** @param window an empty read buffer. If it has room for all batches, it holds them afterwards */
     private void verify(ByteBuffer window) throws IOException {
         var cursor = new BatchCursor(
@@ -62,8 +70,14 @@ final class SegmentSlice implements StoredBatches {
                         window)
                 .expecting(range.start().offset());
         try {
+            boolean afterGap = false;
             while (cursor.next()) {
                 cursor.requireIntact(inspection::epochAt);
+                boolean isGap = cursor.header().sizeInBytes() == RecordBatch.HEADER_BYTES;
+                if (isGap && afterGap) {
+                    hasAdjacentGaps = true;
+                }
+                afterGap = isGap;
             }
         } catch (CorruptLogException e) {
             inspection.suspect(e);

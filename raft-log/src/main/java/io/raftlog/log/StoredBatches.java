@@ -33,6 +33,11 @@ public interface StoredBatches extends Closeable {
     void prefetch() throws IOException;
 
     /**
+     * Whether an empty batch may follow another one; false only if none does. Checks the batches, as {@link #prefetch} does.
+     */
+    boolean mayHaveAdjacentGaps() throws IOException;
+
+    /**
      * Sends the bytes from position {@code from} on, with zero copy where possible.
      *
      * @param target a non-blocking channel

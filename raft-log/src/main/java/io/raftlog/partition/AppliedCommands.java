@@ -84,6 +84,11 @@ final class AppliedCommands {
         return state.endOf(epoch, leaderEpoch);
     }
 
+    /** The offset after the records of a leader epoch and of all earlier ones. */
+    synchronized long endOfEpoch(int epoch) {
+        return state.endOf(epoch, Integer.MAX_VALUE).map(EpochEnd::endOffset).orElse(nextOffset);
+    }
+
     synchronized int epochAt(long offset, int leaderEpoch) {
         return state.epochAt(offset, leaderEpoch);
     }
@@ -132,6 +137,14 @@ final class AppliedCommands {
 
     boolean hasProducersIdleSince(long offset) {
         return producers().anyMatch(producer -> producer.isIdleSince(offset));
+    }
+
+    synchronized long truncatedTerm() {
+        return state.truncatedTerm();
+    }
+
+    synchronized long compactionLimit() {
+        return state.compactionLimit();
     }
 
     long nextOffset() {

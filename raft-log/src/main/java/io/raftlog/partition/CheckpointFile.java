@@ -22,7 +22,11 @@ public final class CheckpointFile {
     private final ChecksummedFile file;
 
     public CheckpointFile(Disk disk, Path directory) {
-        this.file = new ChecksummedFile(disk, directory.resolve(NAME), MAGIC, Format.PARTITION_CHECKPOINT.newest());
+        this(disk, directory, NAME);
+    }
+
+    CheckpointFile(Disk disk, Path directory, String name) {
+        this.file = new ChecksummedFile(disk, directory.resolve(name), MAGIC, Format.PARTITION_CHECKPOINT.newest());
     }
 
     /**

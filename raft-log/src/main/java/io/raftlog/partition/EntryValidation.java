@@ -1,10 +1,13 @@
 package io.raftlog.partition;
 
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
+import io.raftlog.partition.PartitionLogCommand.Truncate;
 import io.raftlog.raft.IncomingEntry;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
 import io.raftlog.record.TransactionMarker;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
@@ -12,6 +15,9 @@ import java.util.function.LongSupplier;
 
 /** Checks that the entries of a partition can be written and applied, before they enter its Raft log. */
 final class EntryValidation {
+    /** In place of the end offset while a truncation is not applied. */
+    private static final long TRUNCATING = Long.MAX_VALUE;
+
     private EntryValidation() {}
 
     /**
@@ -24,7 +30,14 @@ final class EntryValidation {
     static void validate(List<IncomingEntry> entries, Iterator<ByteBuffer> preceding, LongSupplier appliedEnd) {
         long offset = endOffset(preceding, appliedEnd);
         for (IncomingEntry entry : entries) {
-            if (PartitionLogCommandCodec.decode(entry.command()) instanceof AppendBatches append) {
+            PartitionLogCommand command = PartitionLogCommandCodec.decode(entry.command());
+            if (command instanceof AppendBatches append) {
+                if (offset == TRUNCATING) {
+                    // The batches would overwrite those of committed entries, which a restart would still replay. The
+                    // leader retries.
+                    throw new UncheckedIOException(
+                            new IOException(entry.position() + " follows a truncation that is not applied yet"));
+                }
                 require(append.term() == entry.position().term(), entry, "was decided in another term");
                 require(append.baseOffset() == offset, entry, "does not begin at the end of the log");
                 require(isWritable(append), entry, "has too many offsets or an invalid transaction");
@@ -32,14 +45,21 @@ final class EntryValidation {
                 offset = append.nextOffset();
             } else {
                 require(!entry.data().hasRemaining(), entry, "has data but is not an append");
+                if (command instanceof Truncate truncate) {
+                    require(truncate.offset() <= offset, entry, "truncates beyond the end of the log");
+                    offset = TRUNCATING;
+                }
             }
         }
     }
 
     private static long endOffset(Iterator<ByteBuffer> preceding, LongSupplier appliedEnd) {
         while (preceding.hasNext()) {
-            if (PartitionLogCommandCodec.decode(preceding.next()) instanceof AppendBatches append) {
+            PartitionLogCommand command = PartitionLogCommandCodec.decode(preceding.next());
+            if (command instanceof AppendBatches append) {
                 return append.nextOffset();
+            } else if (command instanceof Truncate) {
+                return TRUNCATING;
             }
         }
         return appliedEnd.getAsLong();

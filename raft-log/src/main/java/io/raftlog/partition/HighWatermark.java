@@ -38,6 +38,12 @@ final class HighWatermark {
         wake(false);
     }
 
+    /** Sets the offset after a truncation or a seed, which may lower it. */
+    void reset(long to) {
+        offset = to;
+        wake(false);
+    }
+
     /** Wakes all waiting readers. Called when this replica becomes or ceases to be the leader. */
     void wakeAll() {
         wake(true);

@@ -4,6 +4,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.RaftGroupHandle;
+import io.raftlog.raft.RaftGroupStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -102,6 +103,31 @@ final class LeaderTerms {
             stopLeading();
         }
         wakeReaders.run();
+    }
+
+    /** Ends the leader term for good, and gives up the leadership of the Raft group. Called by the apply thread. */
+    void resign() {
+        long resigned = term;
+        end();
+        if (resigned != 0) {
+            executor.execute(() -> stepDown(resigned));
+        }
+    }
+
+    private void stepDown(long ofTerm) {
+        RaftGroupStatus status;
+        try {
+            status = group.get().status();
+        } catch (IllegalStateException closed) {
+            return;
+        }
+        if (status.leader() && status.term() == ofTerm) {
+            group.get()
+                    .stepDown()
+                    .whenCompleteAsync(
+                            (reply, failure) -> stepDown(ofTerm),
+                            CompletableFuture.delayedExecutor(BARRIER_RETRY_MS, TimeUnit.MILLISECONDS, executor));
+        }
     }
 
     private void stopLeading() {

@@ -57,6 +57,12 @@ public interface LocalPartition {
     /** Advances the log start offset on all replicas; completes with the resulting log start offset. */
     CompletableFuture<AppendResult> advanceLogStart(long offset);
 
+    long truncationPoint(long offset);
+
+    CompletableFuture<AppendResult> truncate(long offset, long endOffset);
+
+    CompletableFuture<AppendResult> limitCompaction(long offset);
+
     /** Serves the partition's queues; empty unless this replica leads. */
     default Optional<QueueLeader> queues() {
         return Optional.empty();

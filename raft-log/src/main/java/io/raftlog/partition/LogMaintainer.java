@@ -1,6 +1,7 @@
 package io.raftlog.partition;
 
 import com.google.common.collect.Range;
+import io.raftlog.log.CleaningStoppedException;
 import io.raftlog.log.CompactionPolicy;
 import io.raftlog.log.CompactionProgress;
 import io.raftlog.log.LogPolicy;
@@ -38,7 +39,7 @@ public final class LogMaintainer {
      *
      * @param firstDirtyOffset first offset not compacted yet
      * @param touchableOffset the first offset that cannot be compacted yet: its entries are still in the Raft log or
-     *     not committed, or a transaction is open
+     *     not committed, a transaction is open, or a mirror has set a limit
      * @param requested whether an immediate compaction was requested and has not finished
      * @param working whether some of the requested range can be compacted now; if not, the request stays pending
      */
@@ -78,6 +79,9 @@ public final class LogMaintainer {
     private volatile int segmentLimit = Integer.MAX_VALUE;
     /** The cached compaction progress; null until it is first loaded or updated. */
     private volatile @Nullable CompactionProgress progress;
+    /** The end offset of the compaction that is running; 0 if there is none. */
+    private volatile long compactingTo;
+
     /** End offset of the latest request for compaction without delay; 0 if there was none. */
     private volatile long requestedUpTo;
     /**
@@ -164,6 +168,9 @@ public final class LogMaintainer {
         if (log != currentLog) {
             currentLog = log;
             progress = null;
+            // A truncation may have shortened the log.
+            requestedUpTo = Math.min(requestedUpTo, log.endOffset());
+            releasedBelow = 0;
             updateSegmentBytes(log);
         }
         return log;
@@ -343,7 +350,7 @@ public final class LogMaintainer {
                 .orElse(limit);
         CompactionPolicy compaction = current.compaction().get();
         return (isRequested() ? compaction.withoutDelay() : compaction)
-                .work(log().segments(), progress(), Math.min(limit, intactEnd), nowMs);
+                .work(log().segments(), progress(), Math.min(Math.min(limit, intactEnd), compactionLimit()), nowMs);
     }
 
     /** Runs one compaction pass. Call {@link #compactionWork} afterwards to check for remaining work. */
@@ -352,12 +359,17 @@ public final class LogMaintainer {
         CleaningResult result;
         rewriteLock.lock();
         try {
+            compactingTo = work.endOffset();
+            if (work.endOffset() > compactionLimit()) {
+                throw new CleaningStoppedException("a mirror has lowered the compaction limit");
+            }
             result = cleaner.clean(log, work.endOffset(), work.deleteRetentionMs(), nowMs);
             progress = result.progress();
         } catch (CorruptLogException e) {
             log.inspection().suspect(e);
             throw e;
         } finally {
+            compactingTo = 0;
             rewriteLock.unlock();
         }
         LOG.info(
@@ -388,9 +400,11 @@ public final class LogMaintainer {
     }
 
     public CompactionStatus compactionStatus(long nowMs) throws IOException {
+        // In this order of reads, compaction cannot pass both offsets unless the limit is raised.
+        long touchable = Math.max(Math.min(touchableOffset(), compactionLimit()), compactingTo);
         return new CompactionStatus(
                 firstDirtyOffset(),
-                touchableOffset(),
+                touchable,
                 machine.highWatermark().offset(),
                 isRequested(),
                 isRequested() && compactionWork(nowMs).isPresent());
@@ -400,7 +414,7 @@ public final class LogMaintainer {
         return requestedUpTo > firstDirtyOffset();
     }
 
-    private long firstDirtyOffset() throws IOException {
+    long firstDirtyOffset() throws IOException {
         return Math.max(progress().firstDirtyOffset(), log().startOffset());
     }
 
@@ -412,6 +426,13 @@ public final class LogMaintainer {
             progress = known;
         }
         return known;
+    }
+
+    private long compactionLimit() {
+        LogPolicy current = policy;
+        return current != null && current.mirror()
+                ? machine.applied().compactionLimit()
+                : PartitionCheckpoint.NO_COMPACTION_LIMIT;
     }
 
     private long touchableOffset() {

@@ -132,7 +132,9 @@ public final class LostCommands {
                 before.logStartOffset(),
                 ordered ? epochs : List.of(),
                 new ProducerTable(),
-                before.queues());
+                before.queues(),
+                before.truncatedTerm(),
+                before.compactionLimit());
         return Optional.of(new Skip(checkpoint, before.nextOffset(), Math.max(term, lastEpoch), offset));
     }
 

@@ -33,10 +33,11 @@ record OpenFiles(
         return new OpenFiles(log, new WriteQueue(log), checkpointFile, applied, seeded);
     }
 
-    /** Opens or creates the files, after completing any seed installation that a crash interrupted. */
+    /** Opens or creates the files, after completing any seed installation or truncation that a crash interrupted. */
     static OpenFiles open(Path directory, LogSettings settings, Disk disk) throws IOException {
         new SeedInstallation(disk, directory).recover();
         disk.createDirectories(directory);
+        LogTruncation.complete(disk, directory, settings);
         var checkpointFile = new CheckpointFile(disk, directory);
         Optional<PartitionCheckpoint> checkpoint = checkpointFile.read();
         boolean seeded = checkpoint.isPresent()

@@ -16,6 +16,8 @@ import java.util.List;
  * @param nextOffset offset after the last record
  * @param epochs the leader epochs with their start offsets, oldest first
  * @param producers the checkpoint's own copy, which must not be changed
+ * @param truncatedTerm the term of the last truncation of committed records; 0 if there was none
+ * @param compactionLimit the first offset that a mirror does not compact; {@link #NO_COMPACTION_LIMIT} by default
  */
 public record PartitionCheckpoint(
         EntryPosition applied,
@@ -23,7 +25,21 @@ public record PartitionCheckpoint(
         long logStartOffset,
         List<EpochStart> epochs,
         ProducerTable producers,
-        StoredQueues queues) {
+        StoredQueues queues,
+        long truncatedTerm,
+        long compactionLimit) {
+    public static final long NO_COMPACTION_LIMIT = Long.MAX_VALUE;
+
+    /** A checkpoint of a partition that no mirror has truncated or limited. */
+    public PartitionCheckpoint(
+            EntryPosition applied,
+            long nextOffset,
+            long logStartOffset,
+            List<EpochStart> epochs,
+            ProducerTable producers,
+            StoredQueues queues) {
+        this(applied, nextOffset, logStartOffset, epochs, producers, queues, 0, NO_COMPACTION_LIMIT);
+    }
 
     /** The range of offsets that the segment files must hold. */
     CheckpointedExtent extent() {

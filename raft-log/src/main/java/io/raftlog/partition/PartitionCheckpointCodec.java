@@ -16,7 +16,11 @@ public final class PartitionCheckpointCodec {
                 .setTerm(checkpoint.applied().term())
                 .setIndex(checkpoint.applied().index())
                 .setNextOffset(checkpoint.nextOffset())
-                .setLogStartOffset(checkpoint.logStartOffset());
+                .setLogStartOffset(checkpoint.logStartOffset())
+                .setTruncatedTerm(checkpoint.truncatedTerm());
+        if (checkpoint.compactionLimit() != PartitionCheckpoint.NO_COMPACTION_LIMIT) {
+            stored.setCompactionLimit(checkpoint.compactionLimit());
+        }
         for (EpochStart epoch : checkpoint.epochs()) {
             stored.addEpochsBuilder().setEpoch(epoch.epoch()).setStartOffset(epoch.startOffset());
         }
@@ -44,7 +48,11 @@ public final class PartitionCheckpointCodec {
                             .map(epoch -> new EpochStart(epoch.getEpoch(), epoch.getStartOffset()))
                             .toList(),
                     ProducerTable.of(stored.getProducers()),
-                    stored.getQueues());
+                    stored.getQueues(),
+                    stored.getTruncatedTerm(),
+                    stored.hasCompactionLimit()
+                            ? stored.getCompactionLimit()
+                            : PartitionCheckpoint.NO_COMPACTION_LIMIT);
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalArgumentException("not a checkpoint: " + e.getMessage(), e);
         }

@@ -6,6 +6,7 @@ import io.raftlog.log.OffsetDeletedException;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
+import io.raftlog.partition.PartitionLogCommand.Truncate;
 import io.raftlog.partition.seed.Retirement;
 import io.raftlog.raft.DamagedEntryException;
 import io.raftlog.raft.EntryPosition;
@@ -124,8 +125,11 @@ final class PartitionFiles implements ReplicaFiles {
     public long endOffset(List<ByteBuffer> commands) {
         long end = files.applied().nextOffset();
         for (ByteBuffer command : commands) {
-            if (PartitionLogCommandCodec.decode(command) instanceof AppendBatches append) {
+            PartitionLogCommand decoded = PartitionLogCommandCodec.decode(command);
+            if (decoded instanceof AppendBatches append) {
                 end = append.nextOffset();
+            } else if (decoded instanceof Truncate truncate) {
+                end = truncate.offset();
             }
         }
         return end;

@@ -2,6 +2,7 @@ package io.raftlog.partition;
 
 import io.raftlog.common.Futures;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
+import io.raftlog.partition.PartitionLogCommand.Truncate;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.ProposalRejectedException;
@@ -153,6 +154,39 @@ final class PartitionLeader {
 
     private boolean isNext(RecordBatch copy) {
         return copy.baseOffset() == speculative.nextOffset();
+    }
+
+    /**
+     * Proposes a truncation, and accepts no append after it. It is refused unless the log ends at {@code endOffset} with nothing in flight, so
+     * that it removes only what the caller has read.
+     */
+    CompletableFuture<AppendResult> truncate(long offset, long endOffset) {
+        synchronized (this) {
+            if (ended) {
+                return refused(ErrorCode.NOT_LEADER, "leadership of term " + term + " has ended");
+            }
+            if (speculative.nextOffset() != endOffset || !pending.isEmpty()) {
+                return refused(
+                        ErrorCode.COPY_REFUSED,
+                        "the log ends at offset " + speculative.nextOffset() + ", and not at " + endOffset);
+            }
+            if (speculative.lastStableOffset() < endOffset) {
+                return refused(
+                        ErrorCode.COPY_REFUSED, "a transaction is open since offset " + speculative.lastStableOffset());
+            }
+            ended = true;
+        }
+        return group.propose(
+                        PartitionLogCommandCodec.encode(new Truncate(term, offset), group.clusterLevel()), List.of())
+                .handle((reply, failure) -> {
+                    if (failure == null) {
+                        return new AppendResult.Appended(offset, false, applied.logStartOffset());
+                    }
+                    onFailure.run();
+                    return new AppendResult.Refused(Refusal.of(
+                            ErrorCode.LEADERSHIP_LOST,
+                            "leadership of term " + term + " was lost before the truncation was confirmed"));
+                });
     }
 
     /** Ends a transaction with a marker, unless the transaction has already ended. */

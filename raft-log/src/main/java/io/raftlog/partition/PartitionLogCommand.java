@@ -26,6 +26,10 @@ sealed interface PartitionLogCommand {
         R forgetProducers(ForgetProducers command);
 
         R changeQueues(ChangeQueues command);
+
+        R truncate(Truncate command);
+
+        R limitCompaction(LimitCompaction command);
     }
 
     /**
@@ -89,6 +93,27 @@ sealed interface PartitionLogCommand {
         @Override
         public <R> R match(Cases<R> cases) {
             return cases.changeQueues(this);
+        }
+    }
+
+    /**
+     * Removes the committed records from {@code offset} on, inclusive, and the state of all producers; see {@link LogTruncation}. No
+     * append follows in the same term, so that a leader epoch and an offset still identify a batch.
+     *
+     * @param offset where a batch begins on every replica. 0 also removes the log start offset
+     */
+    record Truncate(long term, long offset) implements PartitionLogCommand {
+        @Override
+        public <R> R match(Cases<R> cases) {
+            return cases.truncate(this);
+        }
+    }
+
+    /** Keeps the records from {@code offset} on, inclusive, out of a mirror's compaction, so that they can be truncated. */
+    record LimitCompaction(long term, long offset) implements PartitionLogCommand {
+        @Override
+        public <R> R match(Cases<R> cases) {
+            return cases.limitCompaction(this);
         }
     }
 }

@@ -9,6 +9,8 @@ import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
 import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
+import io.raftlog.partition.PartitionLogCommand.LimitCompaction;
+import io.raftlog.partition.PartitionLogCommand.Truncate;
 import io.raftlog.partition.v1.QueueChanges;
 import io.raftlog.record.TransactionMarker;
 import java.nio.BufferUnderflowException;
@@ -26,6 +28,7 @@ import java.util.List;
  *                               | barrier: nothing
  *                               | forget:  offset 8
  *                               | queues:  QueueChanges in Protocol Buffers
+ *                               | truncate, limit compaction: offset 8
  *   batch:  size 4 | count 4 | crc 4 | max timestamp 8 | producer id 8 | producer epoch 2 | base sequence 4
  *   part:   index of the batch in the list above 4 | number 8 | kind 1 | first offset 8 | last stable offset 8
  *           kind: 0 records, 1 commit, 2 abort; the two offsets are 0 for records
@@ -42,6 +45,8 @@ final class PartitionLogCommandCodec {
     private static final byte BARRIER = 3;
     private static final byte FORGET_PRODUCERS = 4;
     private static final byte CHANGE_QUEUES = 5;
+    private static final byte TRUNCATE = 6;
+    private static final byte LIMIT_COMPACTION = 7;
     private static final byte RECORDS = 0;
     private static final byte COMMIT = 1;
     private static final byte ABORT = 2;
@@ -112,6 +117,20 @@ final class PartitionLogCommandCodec {
                         .put(changes)
                         .flip();
             }
+
+            @Override
+            public ByteBuffer truncate(Truncate truncate) {
+                return begin(version, TRUNCATE, truncate.term(), Long.BYTES)
+                        .putLong(truncate.offset())
+                        .flip();
+            }
+
+            @Override
+            public ByteBuffer limitCompaction(LimitCompaction limit) {
+                return begin(version, LIMIT_COMPACTION, limit.term(), Long.BYTES)
+                        .putLong(limit.offset())
+                        .flip();
+            }
         });
     }
 
@@ -178,6 +197,8 @@ final class PartitionLogCommandCodec {
                 case FORGET_PRODUCERS -> new ForgetProducers(term, in.getLong());
                 case CHANGE_QUEUES ->
                     new ChangeQueues(term, version == 1 ? withoutLevel2(queueChanges(in)) : queueChanges(in));
+                case TRUNCATE -> new Truncate(term, level2Offset(version, in));
+                case LIMIT_COMPACTION -> new LimitCompaction(term, level2Offset(version, in));
                 default -> throw new IllegalArgumentException("partition command of unknown kind " + kind);
             };
             if (in.hasRemaining()) {
@@ -188,6 +209,14 @@ final class PartitionLogCommandCodec {
         } catch (BufferUnderflowException e) {
             throw new IllegalArgumentException("partition command of " + bytes.remaining() + " bytes is cut short", e);
         }
+    }
+
+    private static long level2Offset(byte version, ByteBuffer in) {
+        long offset = in.getLong();
+        if (version < 2 || offset < 0) {
+            throw new IllegalArgumentException("partition command of version " + version + " with offset " + offset);
+        }
+        return offset;
     }
 
     private static QueueChanges queueChanges(ByteBuffer in) {
@@ -205,6 +234,7 @@ final class PartitionLogCommandCodec {
         QueueChanges.Builder known = changes.toBuilder();
         known.getChangesBuilderList()
                 .forEach(change -> change.clearLevel()
+                        .clearCopied()
                         .getRangesBuilderList()
                         .forEach(range -> range.clearExcused().clearSessionBound()));
         return known.build();

@@ -1,15 +1,18 @@
 package io.raftlog.partition;
 
 import io.raftlog.common.Futures;
+import io.raftlog.log.AbortedTransaction;
 import io.raftlog.log.CommittedBatches;
 import io.raftlog.log.LogClosedException;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.OffsetDeletedException;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.StoredBatches;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
+import io.raftlog.partition.PartitionLogCommand.LimitCompaction;
 import io.raftlog.partition.seed.ReplicaSpace;
 import io.raftlog.partition.seed.SeedOffer;
 import io.raftlog.partition.seed.SeedSource;
@@ -20,6 +23,7 @@ import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -402,10 +406,66 @@ public final class PartitionReplica implements LocalPartition {
             return CompletableFuture.completedFuture(new AppendResult.Refused(Refusal.of(
                     ErrorCode.OFFSET_OUT_OF_RANGE, "offset " + offset + " is beyond the end " + highWatermark)));
         }
+        return propose(new AdvanceLogStart(term, offset));
+    }
+
+    /**
+     * The highest offset up to this one to which the log can be truncated. It begins a batch, splits no aborted transaction, whose records would
+     * become visible without their marker, and is not below what this replica has compacted or deleted. Otherwise it is 0.
+     */
+    @Override
+    public long truncationPoint(long offset) {
+        long end = readableEnd();
+        if (offset >= end) {
+            return end;
+        }
+        try {
+            long lowest = Math.max(machine.logStartOffset(), maintainer.firstDirtyOffset());
+            for (long point = offset; point >= lowest; ) {
+                long earlier;
+                try (StoredBatches found = machine.log().find(point, end, 1)) {
+                    earlier = RecordBatches.in(found.read()).iterator().next().baseOffset();
+                }
+                for (AbortedTransaction aborted : machine.log().abortedIn(earlier, earlier + 1)) {
+                    earlier = Math.min(earlier, aborted.firstOffset());
+                }
+                if (earlier == point) {
+                    return point;
+                }
+                point = earlier;
+            }
+            return 0;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * Removes the committed records from {@code offset} on, inclusive, on all replicas, and ends this leader's term. The caller must have
+     * saved them, and no replica may have compacted them. Refused with COPY_REFUSED unless the log ends at {@code endOffset}, has no
+     * open transaction, and {@code offset} is a {@link #truncationPoint}. Needs cluster level 2.
+     */
+    @Override
+    public CompletableFuture<AppendResult> truncate(long offset, long endOffset) {
+        return asLeader(leader -> truncationPoint(offset) == offset
+                ? leader.truncate(offset, endOffset)
+                : CompletableFuture.completedFuture(new AppendResult.Refused(
+                        Refusal.of(ErrorCode.COPY_REFUSED, "the log cannot be truncated at offset " + offset))));
+    }
+
+    /**
+     * Keeps all replicas from compacting the records from this offset on, inclusive, while the topic is a mirror. Needs cluster level 2.
+     *
+     * @param offset {@link PartitionCheckpoint#NO_COMPACTION_LIMIT} for no limit
+     */
+    @Override
+    public CompletableFuture<AppendResult> limitCompaction(long offset) {
+        return asLeader(leader -> propose(new LimitCompaction(leader.term(), offset)));
+    }
+
+    private CompletableFuture<AppendResult> propose(PartitionLogCommand command) {
         RaftGroupHandle group = machine.group();
-        return group.propose(
-                        PartitionLogCommandCodec.encode(new AdvanceLogStart(term, offset), group.clusterLevel()),
-                        List.of())
+        return group.propose(PartitionLogCommandCodec.encode(command, group.clusterLevel()), List.of())
                 .handle((reply, failure) -> failure == null
                         ? new AppendResult.Appended(machine.logStartOffset(), false, machine.logStartOffset())
                         : new AppendResult.Refused(refusalOf(failure)));
@@ -420,7 +480,7 @@ public final class PartitionReplica implements LocalPartition {
 
     /**
      * Base offset of the oldest entry that the Raft log may still hold. The entry may have to be sent to a follower
-     * from the files here, so bytes at or above this offset must not be deleted or rewritten. Never decreases.
+     * from the files here, so bytes at or above this offset must not be deleted or rewritten. Only a truncation lowers it.
      */
     public long firstReplicatedOffset() {
         return machine.firstReplicatedOffset();

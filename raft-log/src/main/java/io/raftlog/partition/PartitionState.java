@@ -5,6 +5,8 @@ import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
 import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
+import io.raftlog.partition.PartitionLogCommand.LimitCompaction;
+import io.raftlog.partition.PartitionLogCommand.Truncate;
 import io.raftlog.partition.queue.PartitionQueues;
 import io.raftlog.partition.v1.StoredQueues;
 import io.raftlog.raft.EntryPosition;
@@ -39,6 +41,8 @@ final class PartitionState {
 
     private long nextOffset;
     private long logStartOffset;
+    private long truncatedTerm;
+    private long compactionLimit = PartitionCheckpoint.NO_COMPACTION_LIMIT;
 
     PartitionState() {
         this(new ProducerTable(), StoredQueues.getDefaultInstance(), List.of(), List.of(), 0, 0);
@@ -65,18 +69,29 @@ final class PartitionState {
                 .flatMap(producer -> Stream.ofNullable(producer.transaction()))
                 .map(LatestTransaction::firstOffset)
                 .toList();
-        return new PartitionState(
+        var state = new PartitionState(
                 checkpoint.producers().copy(),
                 checkpoint.queues(),
                 checkpoint.epochs(),
                 open,
                 checkpoint.nextOffset(),
                 checkpoint.logStartOffset());
+        state.truncatedTerm = checkpoint.truncatedTerm();
+        state.compactionLimit = checkpoint.compactionLimit();
+        return state;
     }
 
     /** @param applied the last entry applied to this state */
     PartitionCheckpoint checkpoint(EntryPosition applied) {
-        return new PartitionCheckpoint(applied, nextOffset, logStartOffset, epochs, producers(), queues.toProto());
+        return new PartitionCheckpoint(
+                applied,
+                nextOffset,
+                logStartOffset,
+                epochs,
+                producers(),
+                queues.toProto(),
+                truncatedTerm,
+                compactionLimit);
     }
 
     /** All producers. Only the applied state can list them. */
@@ -88,8 +103,11 @@ final class PartitionState {
     }
 
     PartitionState copy() {
-        return new PartitionState(
+        var copy = new PartitionState(
                 producers().copy(), queues.toProto(), epochs, openTransactions, nextOffset, logStartOffset);
+        copy.truncatedTerm = truncatedTerm;
+        copy.compactionLimit = compactionLimit;
+        return copy;
     }
 
     /**
@@ -111,6 +129,16 @@ final class PartitionState {
         return nextOffset;
     }
 
+    /** See {@link PartitionCheckpoint#truncatedTerm}. */
+    long truncatedTerm() {
+        return truncatedTerm;
+    }
+
+    /** See {@link PartitionCheckpoint#compactionLimit}. */
+    long compactionLimit() {
+        return compactionLimit;
+    }
+
     /** First offset of the log. */
     long logStartOffset() {
         return logStartOffset;
@@ -118,7 +146,7 @@ final class PartitionState {
 
     /**
      * The last stable offset: every transaction that began below it has ended, so read-committed consumers may read up
-     * to it. It never decreases.
+     * to it. Only a truncation lowers it.
      */
     long lastStableOffset() {
         return openTransactions.isEmpty() ? nextOffset : Math.max(logStartOffset, openTransactions.first());
@@ -247,7 +275,33 @@ final class PartitionState {
                 change.changes().getChangesList().forEach(queues::evolve);
                 return PartitionState.this;
             }
+
+            @Override
+            public PartitionState truncate(Truncate truncate) {
+                truncateTo(truncate.offset());
+                truncatedTerm = truncate.term();
+                return PartitionState.this;
+            }
+
+            @Override
+            public PartitionState limitCompaction(LimitCompaction limit) {
+                compactionLimit = limit.offset();
+                return PartitionState.this;
+            }
         });
+    }
+
+    /** The queues keep their state: the same records may be appended again, and otherwise the mirror replaces it. */
+    private void truncateTo(long offset) {
+        if (offset > nextOffset) {
+            throw new IllegalStateException("truncation to offset " + offset + ", but " + nextOffset + " is next");
+        }
+        nextOffset = offset;
+        logStartOffset = Math.min(logStartOffset, offset);
+        queues.lowerLogStart(logStartOffset);
+        epochs.removeIf(epoch -> epoch.startOffset() >= offset);
+        producers().removeIf(producer -> true);
+        openTransactions.clear();
     }
 
     private void beginEpoch(int epoch) {
@@ -301,6 +355,8 @@ final class PartitionState {
         return other instanceof PartitionState that
                 && nextOffset == that.nextOffset
                 && logStartOffset == that.logStartOffset
+                && truncatedTerm == that.truncatedTerm
+                && compactionLimit == that.compactionLimit
                 && epochs.equals(that.epochs)
                 && queues.toProto().equals(that.queues.toProto())
                 && producers.equals(that.producers);

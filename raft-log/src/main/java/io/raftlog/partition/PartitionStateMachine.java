@@ -1,10 +1,14 @@
 package io.raftlog.partition;
 
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Iterators;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
+import io.raftlog.partition.PartitionLogCommand.Truncate;
 import io.raftlog.partition.seed.RaftLogHolds;
 import io.raftlog.partition.seed.SeedOffer;
 import io.raftlog.partition.seed.SeedUnavailableException;
@@ -76,6 +80,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
      * The offset below which records are due for deletion or compaction, even if a follower has not replicated them.
      */
     private volatile long obsoleteBelow;
+
+    /** Whether the Raft log may have entries whose records are truncated, and so cannot be sent to a follower. */
+    private volatile boolean hasTruncatedEntries;
 
     /** The {@link System#nanoTime} until which a leader announces each commit. */
     private volatile long announceUntilNanos = System.nanoTime();
@@ -282,6 +289,11 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         try {
             return List.of(PartitionFiles.readEntry(log(), append));
         } catch (DamagedEntryException e) {
+            if (append.term() <= applied().truncatedTerm()
+                    && append.nextOffset() > applied().endOfEpoch((int) append.term())) {
+                // The records were truncated. The entry is purged, and the follower is seeded.
+                throw e;
+            }
             // A deposed leader's appender may read a truncated entry.
             if (applied().epochOf(append.baseOffset()) == (int) append.term()) {
                 log().inspection().suspect(append.baseOffset());
@@ -337,7 +349,11 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         PartitionLogCommand decoded;
         try {
             decoded = PartitionLogCommandCodec.decode(command);
-            withFiles(current -> apply(position, decoded, current));
+            if (decoded instanceof Truncate truncate) {
+                applyTruncation(position, truncate);
+            } else {
+                withFiles(current -> apply(position, decoded, current));
+            }
         } catch (IllegalArgumentException | IllegalStateException e) {
             throw new IllegalStateException("partition " + id + ": " + e.getMessage(), e);
         }
@@ -366,6 +382,55 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         }
         highWatermark.advance(applied.nextOffset());
         lastStableOffset.advance(applied.lastStableOffset());
+    }
+
+    /** Closes the files, and opens them truncated. As after a seed, whoever still uses the old ones finds them closed. */
+    private void applyTruncation(EntryPosition position, Truncate truncate) {
+        if (applied()
+                .position()
+                .filter(applied -> applied.index() >= position.index())
+                .isPresent()) {
+            return;
+        }
+        replaceQueueLeader(null);
+        terms.resign();
+        filesLock.writeLock().lock();
+        try {
+            PartitionLog log = files.log();
+            long compacted = LogCleaner.progressOf(log).firstDirtyOffset();
+            if (truncate.offset() > 0 && compacted > truncate.offset()) {
+                throw new IllegalStateException("truncation to offset " + truncate.offset() + ", but " + log.directory()
+                        + " is compacted up to " + compacted);
+            }
+            while (files.writes().hasUnwrittenBelow(Long.MAX_VALUE)) {
+                files.writes().flush(Long.MAX_VALUE);
+            }
+            log.flush();
+            PartitionState state = files.applied().stateCopy();
+            state.evolve(truncate);
+            LogTruncation.begin(log.disk(), log.directory(), state.checkpoint(position), group().clusterLevel());
+            highWatermark.reset(state.nextOffset());
+            lastStableOffset.reset(state.lastStableOffset());
+            log.close();
+            replaceTruncated(OpenFiles.open(log.directory(), log.settings(), log.disk()));
+            hasTruncatedEntries = true;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            filesLock.writeLock().unlock();
+        }
+        LOG.info("partition {} was truncated to offset {} for a mirror", id, truncate.offset());
+    }
+
+    /** Replaces the files by shorter ones, and forgets the offsets that referred to the old ones. */
+    private void replaceTruncated(OpenFiles truncated) {
+        firstReplicatedOffset = 0;
+        recoveredEndOffset = 0;
+        obsoleteBelow = 0;
+        unreadableBelow = 0;
+        highWatermark.reset(truncated.applied().nextOffset());
+        lastStableOffset.reset(truncated.applied().lastStableOffset());
+        files = truncated;
     }
 
     @Override
@@ -417,8 +482,11 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     @Override
     public void recovered(Iterator<ByteBuffer> committed) {
         while (recoveredEndOffset == 0 && committed.hasNext()) {
-            if (PartitionLogCommandCodec.decode(committed.next()) instanceof AppendBatches append) {
+            PartitionLogCommand command = PartitionLogCommandCodec.decode(committed.next());
+            if (command instanceof AppendBatches append) {
                 recoveredEndOffset = append.nextOffset();
+            } else if (command instanceof Truncate) {
+                return;
             }
         }
     }
@@ -452,12 +520,16 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         filesLock.writeLock().lock();
         try {
             files.log().close();
-            OpenFiles installed = seed.install(files.applied().nextOffset());
+            OpenFiles installed = seed.install(files.applied());
             seededThrough = installed.applied().position().orElseThrow().index();
             rebuildReason = null;
-            highWatermark.advance(installed.applied().nextOffset());
-            lastStableOffset.advance(installed.applied().lastStableOffset());
-            files = installed;
+            if (installed.applied().truncatedTerm() > files.applied().truncatedTerm()) {
+                replaceTruncated(installed);
+            } else {
+                highWatermark.advance(installed.applied().nextOffset());
+                lastStableOffset.advance(installed.applied().lastStableOffset());
+                files = installed;
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } finally {
@@ -473,7 +545,29 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public void purged(Iterator<ByteBuffer> commands) {
-        firstReplicatedOffset = firstOffsetOf(commands);
+        // The lock keeps a truncation from being applied between the search and its result.
+        withFiles(current -> {
+            if (current.applied().truncatedTerm() == 0) {
+                firstReplicatedOffset = firstOffsetOf(commands);
+                return;
+            }
+            long end = current.applied().nextOffset();
+            List<ByteBuffer> all = ImmutableList.copyOf(commands);
+            hasTruncatedEntries = hasAppendBeforeTruncation(all.iterator());
+            firstReplicatedOffset = hasTruncatedEntries ? 0 : Math.min(end, firstOffsetOf(all.iterator()));
+        });
+    }
+
+    private static boolean hasAppendBeforeTruncation(Iterator<ByteBuffer> commands) {
+        boolean hasAppend = false;
+        while (commands.hasNext()) {
+            PartitionLogCommand command = PartitionLogCommandCodec.decode(commands.next());
+            if (hasAppend && command instanceof Truncate) {
+                return true;
+            }
+            hasAppend |= command instanceof AppendBatches;
+        }
+        return false;
     }
 
     private long firstOffsetOf(Iterator<ByteBuffer> commands) {
@@ -490,7 +584,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public boolean awaitsPurge() {
-        return obsoleteBelow() > firstReplicatedOffset;
+        return hasTruncatedEntries || obsoleteBelow() > firstReplicatedOffset;
     }
 
     /**
@@ -500,7 +594,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
      */
     @Override
     public boolean isObsoleteBefore(Iterator<ByteBuffer> commands) {
-        return firstOffsetOf(commands) <= obsoleteBelow();
+        return hasTruncatedEntries
+                ? Iterators.any(commands, command -> PartitionLogCommandCodec.decode(command) instanceof Truncate)
+                : firstOffsetOf(commands) <= obsoleteBelow();
     }
 
     private long obsoleteBelow() {

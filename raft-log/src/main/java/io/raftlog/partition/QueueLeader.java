@@ -1,5 +1,7 @@
 package io.raftlog.partition;
 
+import com.google.common.collect.Lists;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
 import io.raftlog.partition.queue.Acknowledgement;
@@ -7,6 +9,7 @@ import io.raftlog.partition.queue.Acquisition;
 import io.raftlog.partition.queue.Demand;
 import io.raftlog.partition.queue.LedQueue;
 import io.raftlog.partition.queue.PartitionQueues;
+import io.raftlog.partition.queue.QueueCopy;
 import io.raftlog.partition.queue.QueuePolicy;
 import io.raftlog.partition.queue.QueueRefusedException;
 import io.raftlog.partition.queue.Worker;
@@ -27,6 +30,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -53,7 +57,7 @@ public final class QueueLeader {
     private static final int MAX_CHANGE_RANGES = 1_000;
 
     /** The cluster level from which queues keep all dead records; see {@link StoredQueues#getLevel}. */
-    private static final int PACKED_LEVEL = 2;
+    public static final int PACKED_LEVEL = 2;
 
     private static final long BARRIER_RETRY_MS = 50;
 
@@ -226,6 +230,44 @@ public final class QueueLeader {
                 queue -> queue.status(dueOffset, machine.lastStableOffset().offset(), isHeapShort(queue)));
     }
 
+    /** See {@link QueueCopy#encode}. */
+    public CompletableFuture<ByteString> export(String name, QueuePolicy policy, long nowMs) {
+        return read(name, policy, nowMs, queue -> QueueCopy.encode(queues(), name));
+    }
+
+    /**
+     * Begins to give a queue the state that it has on another cluster, from the offset {@code first} on. Does nothing unless the queue
+     * {@linkplain PartitionQueues#isCopied is a copy}. Needs cluster level 2.
+     *
+     * @return the offset at which a further call must continue; empty if none is needed
+     */
+    public CompletableFuture<OptionalLong> copy(String name, QueueCopy source, long first) {
+        return commit(() -> {
+            if (!queues().isCopied(name)) {
+                return OptionalLong.empty();
+            }
+            requireHeap(queues().owner(name));
+            source.rewind(queues(), name).ifPresent(this::applyCopied);
+            long end = Math.min(source.next(), machine.highWatermark().offset());
+            QueueCopy.Step step = source.stepFrom(queues(), name, first, end);
+            for (List<QueueRange> ranges : Lists.partition(step.changes(), MAX_CHANGE_RANGES)) {
+                applyCopied(QueueChange.newBuilder()
+                        .setQueue(name)
+                        .addAllRanges(ranges)
+                        .setCopied(true)
+                        .build());
+            }
+            return step.endOffset() < end ? OptionalLong.of(step.endOffset()) : OptionalLong.empty();
+        });
+    }
+
+    private void applyCopied(QueueChange change) {
+        queues().evolve(change);
+        led.remove(change.getQueue());
+        enqueue(change.toBuilder());
+        wakeIf(true);
+    }
+
     /** A linearizable read. */
     private <T> CompletableFuture<T> read(String name, QueuePolicy policy, long nowMs, Function<LedQueue, T> query) {
         return confirmLeadership().thenCompose(confirmed -> commit(() -> query.apply(queue(name, policy, nowMs))));
@@ -275,12 +317,7 @@ public final class QueueLeader {
                         "a partition has at most " + MAX_QUEUES + " queues",
                         "delete unused ones: raftlog group list, raftlog group delete GROUP");
             }
-            if (heap.tryAcquire(start.getOwner(), /* isNew= */ false).isPresent()) {
-                throw new QueueRefusedException(
-                        ErrorCode.BUSY,
-                        "the queues and producers of this user or topic have used up their heap",
-                        "see who holds most: raftlog cluster health");
-            }
+            requireHeap(start.getOwner());
         }
         long offset = Math.min(start.getOffset(), machine.highWatermark().offset());
         return change(
@@ -288,6 +325,15 @@ public final class QueueLeader {
                 version,
                 QueueChange.newBuilder()
                         .setReset(start.toBuilder().setOffset(offset).setOwner(BatchMeta.ownerName(start.getOwner()))));
+    }
+
+    private void requireHeap(String owner) {
+        if (heap.tryAcquire(owner, /* isNew= */ false).isPresent()) {
+            throw new QueueRefusedException(
+                    ErrorCode.BUSY,
+                    "the queues and producers of this user or topic have used up their heap",
+                    "see who holds most: raftlog cluster health");
+        }
     }
 
     /** Applies a call of the coordinator. Returns false if it was applied before. */
@@ -319,6 +365,8 @@ public final class QueueLeader {
         QueueChange.Builder last = waiting.isEmpty() ? null : waiting.getLast().change();
         if (last == null
                 || last.getVersion() != 0
+                || last.getCopied()
+                || last.getRangesCount() == 0
                 || last.getRangesCount() >= MAX_CHANGE_RANGES
                 || !last.getQueue().equals(name)) {
             enqueue(QueueChange.newBuilder().setQueue(name).addRanges(range));

@@ -109,7 +109,11 @@ final class ReplicaSeed implements Closeable {
             Optional<PinnedLog> tail =
                     overlaps && heldOffset >= removedEnd ? all.tailFrom(heldOffset) : Optional.empty();
             var origin = new SeedManifest.Origin(
-                    state.logStartOffset(), tail.isPresent() ? heldOffset : 0, removedEnd, fingerprint);
+                    state.logStartOffset(),
+                    tail.isPresent() ? heldOffset : 0,
+                    removedEnd,
+                    fingerprint,
+                    state.truncatedTerm());
             return new SeedOffer(state.applied(), state.nextOffset(), checkpoint, tail.orElse(all), hold, origin);
         } catch (IOException | RuntimeException e) {
             all.close();
@@ -149,6 +153,13 @@ final class ReplicaSeed implements Closeable {
         long appliedIndex = own.restored().map(EntryPosition::index).orElse(0L);
         SeedSource.Session session = source.open(nodeId, groupId, Math.max(atLeastIndex, appliedIndex), heldOffset);
         try {
+            if (heldOffset > 0
+                    && session.manifest().origin().truncatedTerm()
+                            > own.applied().truncatedTerm()) {
+                replacesAll = true;
+                throw new SeedRejectedException(
+                        "the partition was truncated meanwhile, so the next seed replaces all records");
+            }
             requireSameHistory(session.manifest(), own.log(), heldOffset);
             makeRoom(session.manifest(), own);
             endOffset = session.manifest().endOffset();
@@ -202,12 +213,12 @@ final class ReplicaSeed implements Closeable {
     /**
      * Replaces the replica's files with the downloaded seed, and opens the new files. The old files must be closed.
      *
-     * @param committed the end offset of this replica's committed records. A seed that ends below this offset is not
-     *     installed
+     * @param applied this replica's state. A seed that lacks some of its records is installed only if they were truncated
      */
-    OpenFiles install(long committed) throws IOException {
+    OpenFiles install(AppliedCommands applied) throws IOException {
         PartitionCheckpoint checkpoint = checkpointIn(seeding.incoming());
-        if (checkpoint.nextOffset() < committed) {
+        long committed = applied.nextOffset();
+        if (checkpoint.nextOffset() < committed && checkpoint.truncatedTerm() <= applied.truncatedTerm()) {
             throw new IllegalStateException("the seed in " + seeding.incoming() + " ends at offset "
                     + checkpoint.nextOffset() + ", but records up to " + committed + " were committed");
         }

@@ -53,6 +53,11 @@ public interface RaftGroupHandle {
      */
     int clusterLevel();
 
+    /** Asks this leader to step down, so that the next entries have a new term. The future completes when the attempt has ended. */
+    default CompletableFuture<?> stepDown() {
+        return CompletableFuture.completedFuture(null);
+    }
+
     /** Makes the group look at {@link ReplicatedStateMachine#awaitsPurge} soon, even if it applies nothing. */
     default void requestPurge() {}
 

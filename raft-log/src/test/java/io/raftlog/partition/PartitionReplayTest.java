@@ -23,8 +23,10 @@ class PartitionReplayTest {
             PackedRanges.haveSameCounts 1  a container without rules; see PackedRangesProperties
             PackedRanges.store          2  a container without rules
             PackedRanges.within         2  a container without rules
-            PartitionLogCommandCodec.decode  1  level 2
-            PartitionQueues.evolve      1  level 2
+            PartitionCheckpointCodec.decode  1  level 2
+            PartitionCheckpointCodec.encode  1  level 2
+            PartitionLogCommandCodec.decode  3  level 2
+            PartitionQueues.evolve      2  level 2
             PartitionQueues.isLevel1    1  level 2
             QueueState.advanceLogStart  1  level 2
             QueueState.evolve           1  level 2

@@ -201,7 +201,7 @@ final class ReplicaCluster implements AutoCloseable {
      * Starts an election on the replica with the longest log, which can win it. If that replica loses, the election
      * timeout triggers another election.
      */
-    private void startElection() {
+    void startElection() {
         RaftHost candidate = replicas.keySet().stream()
                 .map(hosts::get)
                 .max(Comparator.comparingLong(host -> host.position(partition.asUuid())

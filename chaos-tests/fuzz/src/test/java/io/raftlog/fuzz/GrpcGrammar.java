@@ -73,7 +73,11 @@ record GrpcGrammar(Role role, Choices choices) {
                 "AcquireRecords",
                 "AcknowledgeRecords",
                 "ListDeadRecords",
-                "RetryDeadRecords");
+                "RetryDeadRecords",
+                "TruncateCopy",
+                "TakeMoment",
+                "ExportQueue",
+                "ImportQueue");
         for (String method : METHODS.keySet()) {
             if (!security.contains(method) && !later.contains(method)) {
                 templates.add(template(method, method, predecessors(method), Role.MEMBER));
@@ -102,9 +106,9 @@ record GrpcGrammar(Role role, Choices choices) {
             case "AbortTransaction", "ListTransactions" -> List.of("BeginTransaction", "Produce+");
             case "AcquireRecords" -> List.of("Produce", "QueueHeartbeat");
             case "AcknowledgeRecords" -> List.of("Produce", "QueueHeartbeat", "AcquireRecords");
-            case "ListDeadRecords", "RetryDeadRecords" ->
+            case "ListDeadRecords", "RetryDeadRecords", "ExportQueue", "ImportQueue" ->
                 List.of("Produce", "QueueHeartbeat", "AcquireRecords", "AcknowledgeRecords");
-            case "Fetch", "TrimPartition" -> List.of("Produce");
+            case "Fetch", "TrimPartition", "TruncateCopy", "TakeMoment" -> List.of("Produce");
             case "AlterUser", "DeleteUser", "ListUsers", "ListAcls", "ExplainAccess" -> List.of("CreateUser");
             default -> List.of();
         };

@@ -28,6 +28,7 @@ import io.raftlog.peer.v1.RequestPreVotes;
 import io.raftlog.peer.v1.SeedRequest;
 import io.raftlog.peer.v1.VerifyReplicaRequest;
 import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.v1.HoldTransactionsRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -106,6 +107,7 @@ final class PeerGrammar {
         templates.add(call("node-report", Empty.getDescriptor()));
         templates.add(call("directory-epochs", AnnounceEpoch.getDescriptor()));
         templates.add(call("backlog", BacklogRequest.getDescriptor()));
+        templates.add(call("hold-transactions", HoldTransactionsRequest.getDescriptor()));
         return templates;
     }
 

@@ -60,8 +60,8 @@ public final class PartitionBugs {
     }
 
     /** Drops the producers' sequence numbers when a replica is installed from a seed. */
-    public static OpenFiles installedWithoutProducers(ReplicaSeed seed, long committed) throws IOException {
-        OpenFiles installed = seed.install(committed);
+    static OpenFiles installedWithoutProducers(ReplicaSeed seed, AppliedCommands applied) throws IOException {
+        OpenFiles installed = seed.install(applied);
         PartitionCheckpoint checkpoint = installed.applied().checkpoint().orElseThrow();
         return OpenFiles.of(
                 installed.log(), installed.checkpointFile(), Optional.of(stripped(checkpoint)), installed.seeded());

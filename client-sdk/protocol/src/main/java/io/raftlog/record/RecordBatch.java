@@ -39,6 +39,8 @@ public final class RecordBatch {
     public static final int PREFIX_BYTES = BatchLayout.MAGIC;
 
     // This buffer is not a read-only view, because the JDK computes a CRC-32C much faster on an accessible array.
+    private static final int SEQUENCE_BITS = Integer.SIZE - 1;
+
     private final ByteBuffer bytes;
 
     private RecordBatch(ByteBuffer bytes) {
@@ -216,10 +218,38 @@ public final class RecordBatch {
     /**
      * A copy of this batch for another log, with the same offsets and records. It has no producer id, which could collide with
      * one of that cluster, and no transactional flag. Its delete horizon is cleared, because each log is compacted by itself.
+     * The copy of a transactional batch has a {@link #transactionTag}.
      */
     public RecordBatch asCopy() {
         int cleared = BatchLayout.TRANSACTIONAL_BIT | BatchLayout.DELETE_HORIZON_BIT;
-        return new RecordBatch(writtenBy(NO_PRODUCER_ID, NO_PRODUCER_EPOCH, NO_SEQUENCE, cleared));
+        return isTransactional()
+                ? tagged(transactionTagOf(producerId()), cleared)
+                : new RecordBatch(writtenBy(NO_PRODUCER_ID, NO_PRODUCER_EPOCH, NO_SEQUENCE, cleared));
+    }
+
+    /** The {@link #transactionTag} of the copies of a producer's transactional batches: the lower 46 bits of its id. */
+    public static long transactionTagOf(long producerId) {
+        return producerId & ((1L << (SEQUENCE_BITS + Short.SIZE - 1)) - 1);
+    }
+
+    /**
+     * Which producer has written the original of this {@linkplain #asCopy copy} in a transaction; {@link #NO_PRODUCER_ID} if none has. The tag
+     * takes the place of the producer epoch and the sequence, which mean nothing without a producer id.
+     */
+    public long transactionTag() {
+        return producerId() != NO_PRODUCER_ID || producerEpoch() < 0 || baseSequence() < 0
+                ? NO_PRODUCER_ID
+                : ((long) producerEpoch() << SEQUENCE_BITS) | baseSequence();
+    }
+
+    /** A copy of this batch without a producer id, and with this {@link #transactionTag}, which must not be negative. */
+    public RecordBatch withTransactionTag(long tag) {
+        return tagged(tag, BatchLayout.TRANSACTIONAL_BIT);
+    }
+
+    private RecordBatch tagged(long tag, int clearedAttributes) {
+        return new RecordBatch(writtenBy(
+                NO_PRODUCER_ID, (short) (tag >>> SEQUENCE_BITS), (int) tag & Integer.MAX_VALUE, clearedAttributes));
     }
 
     /** A copy of this batch with this producer id, epoch and sequence, and without the transactional flag. */

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * A cache of end offsets. The leader is queried only if the cached value is too low, and concurrent callers share a
  * query.
  *
- * <p>An end offset decreases only in a recovery from a lost majority, which changes the metadata. So the cache is valid
+ * <p>An end offset decreases only in a recovery from a lost majority or when a mirror is cut, and both change the metadata. So the cache is valid
  * for one version of the metadata. Clearing the cache for each new version also drops the entries of deleted topics.
  *
  * <p>Thread-safe.

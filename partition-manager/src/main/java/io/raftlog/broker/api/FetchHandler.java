@@ -11,11 +11,14 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.Isolation;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -127,13 +130,38 @@ public final class FetchHandler {
      * Loads the records into the page cache, because the network thread that sends them must not wait for the disk.
      */
     private FetchReply<StoredBatches> prefetched(FetchReply<StoredBatches> found) {
-        return new FetchReply<>(load(found.partitions(), FetchHandler::prefetch), found::close);
+        Lease lease = memory.lease(this);
+        try {
+            return new FetchReply<>(load(found.partitions(), each -> prefetch(each, lease)), () -> {
+                lease.release();
+                found.close();
+            });
+        } catch (RuntimeException | Error e) {
+            lease.release();
+            throw e;
+        }
     }
 
-    private static Fetched<StoredBatches> prefetch(Fetched<StoredBatches> found) {
+    /**
+     * Also leaves out empty batches if two are adjacent, because kafka-go crashes on those. They are rare on Kafka, and common in a mirror's
+     * copy. The last batch stays, so that the consumer's position moves past the gaps.
+     */
+    private static Fetched<StoredBatches> prefetch(Fetched<StoredBatches> found, Lease lease) {
         try {
-            found.batches().prefetch();
-            return found;
+            if (!found.batches().mayHaveAdjacentGaps()) {
+                return found;
+            }
+            Fetched<StoredBatches> admitted = withinMemory(found, lease);
+            ByteBuffer bytes = ByteBuffer.allocate(admitted.batches().sizeInBytes());
+            for (Iterator<RecordBatch> batches =
+                            RecordBatches.in(admitted.batches().read()).iterator();
+                    batches.hasNext(); ) {
+                RecordBatch batch = batches.next();
+                if (batch.count() > 0 || !batches.hasNext()) {
+                    bytes.put(batch.buffer());
+                }
+            }
+            return admitted.withBatches(StoredBatches.inMemory(bytes.flip()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -263,7 +263,7 @@ final class FetchRound {
     }
 
     /**
-     * Detects log truncation (KIP-320): refuses an offset beyond the end of the client's leader epoch. Only a recovery
+     * Detects log truncation (KIP-320): refuses an offset beyond the end of the client's leader epoch. Outside a mirror, only a recovery
      * from a lost majority truncates committed records, and new records then reuse the truncated offsets.
      */
     private static Optional<FetchResult.Refused> truncation(LocalPartition partition, FetchRequest.Target target) {

@@ -18,5 +18,6 @@ public record Handlers(
         GroupHandler groups,
         QueueHandler queues,
         TransactionHandler transactions,
+        MomentHandler moments,
         SecurityHandler security,
         SecurityStatusHandler securityStatus) {}

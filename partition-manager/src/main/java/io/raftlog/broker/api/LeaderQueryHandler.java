@@ -19,6 +19,7 @@ import io.raftlog.peer.v1.LeaderQueryResponse;
 import io.raftlog.peer.v1.QueueCall;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.QueueStatus;
+import io.raftlog.protocol.v1.TakeMomentResponse;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
@@ -138,6 +139,17 @@ public final class LeaderQueryHandler implements LeaderQueries, QueueCalls {
                 .thenApply(LeaderQueryResponse::getQueue);
     }
 
+    /** Finds the high watermark, and the transactions that are open below it. */
+    CompletableFuture<TakeMomentResponse.PartitionEnd> end(PartitionId partition) {
+        return new Search(partition, LeaderQuery.newBuilder().setEnd(true))
+                .start()
+                .thenApply(found -> TakeMomentResponse.PartitionEnd.newBuilder()
+                        .setPartition(Protos.partitionId(partition))
+                        .setOffset(found.getOffset())
+                        .putAllOpenTransactions(found.getOpenTransactionsMap())
+                        .build());
+    }
+
     private static TimedOffset decode(LeaderQueryResponse response) {
         return new TimedOffset(response.getOffset(), response.getTimestamp());
     }
@@ -178,6 +190,13 @@ public final class LeaderQueryHandler implements LeaderQueries, QueueCalls {
                 queues.serve(partition, query.getQueue())
                         .thenApply(status -> LeaderQueryResponse.newBuilder()
                                 .setQueue(status)
+                                .build());
+            case END ->
+                listOffsets
+                        .handle(partition, new OffsetPosition.Latest())
+                        .thenApply(end -> LeaderQueryResponse.newBuilder()
+                                .setOffset(end.offset())
+                                .putAllOpenTransactions(listOffsets.openTransactions(partition))
                                 .build());
             case QUERY_NOT_SET -> throw RequestException.invalid("this node does not know this kind of query");
         };

@@ -4,7 +4,9 @@ import io.raftlog.broker.api.BatchValidation.Sender;
 import io.raftlog.broker.cluster.ProducerIds;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
 import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
@@ -15,11 +17,13 @@ import io.raftlog.partition.PartitionReplica;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.v1.TruncateCopyRequest;
 import io.raftlog.record.BatchRules;
 import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchValidator.Result;
 import io.raftlog.record.RecordBatchValidator.Valid;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Iterator;
@@ -40,6 +44,8 @@ import java.util.stream.IntStream;
  */
 public final class ProduceHandler {
     private static final int MAX_COPIES = 1000;
+    /** The cluster level from which partitions can be truncated, and have a compaction limit. */
+    private static final int TRUNCATION_LEVEL = 2;
     /** A segment holds at most this many offsets, however few bytes they take. */
     private static final long SEGMENT_OFFSETS = Integer.MAX_VALUE;
 
@@ -226,6 +232,61 @@ public final class ProduceHandler {
                             .advanceLogStart(logStartOffset)
                             .thenAccept(result -> routing.appended(partition, result));
                 }));
+    }
+
+    /** See {@link PartitionReplica#limitCompaction}. Does nothing below the cluster level that has the limit. */
+    public CompletableFuture<Void> limitCompaction(PartitionId id, String source, long offset) {
+        if (Commands.checkLevel(TRUNCATION_LEVEL, routing.image().level()).isPresent()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return routing.withReplica(id, partition -> {
+            RequestException.throwIfPresent(refusalOfCopies(id, source));
+            return partition
+                    .limitCompaction(Math.max(0, offset))
+                    .thenAccept(result -> routing.appended(partition, result));
+        });
+    }
+
+    /**
+     * Truncates a mirrored partition; see {@link PartitionReplica#truncate}.
+     *
+     * @return the {@linkplain PartitionReplica#truncationPoint truncation point} of the request's offset
+     */
+    public CompletableFuture<Long> truncate(TruncateCopyRequest request) {
+        PartitionId id = Protos.partitionId(request.getPartition());
+        RequestException.throwIfPresent(
+                Commands.checkLevel(TRUNCATION_LEVEL, routing.image().level()));
+        if (request.getOffset() < 0) {
+            throw RequestException.invalid("offset " + request.getOffset() + " is negative");
+        }
+        return routing.withReplica(id, partition -> {
+            if (partition.leadingEpoch() == 0) {
+                throw routing.notLeader(id);
+            }
+            RequestException.throwIfPresent(refusalOfCopies(id, request.getSource()));
+            try {
+                return request.getDryRun()
+                        ? CompletableFuture.completedFuture(partition.truncationPoint(request.getOffset()))
+                        : truncate(partition, request.getOffset(), request.getEndOffset());
+            } catch (UncheckedIOException e) {
+                throw routing.unreadable(id, e);
+            }
+        });
+    }
+
+    private CompletableFuture<Long> truncate(LocalPartition partition, long offset, long endOffset) {
+        if (partition.truncationPoint(Long.MAX_VALUE) != offset) {
+            return partition
+                    .truncate(offset, endOffset)
+                    .thenApply(result -> routing.appended(partition, result).baseOffset());
+        }
+        // This is a retry, unless a newer leader has more records.
+        return partition.endOffset().handle((end, failure) -> {
+            if (failure != null || end != offset) {
+                throw routing.notLeader(partition.id());
+            }
+            return end;
+        });
     }
 
     private Optional<Refusal> refusalOfCopies(PartitionId id, String source) {

@@ -1,13 +1,17 @@
 package io.raftlog.broker.api;
 
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.config.QueueSettings;
 import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.common.Futures;
+import io.raftlog.metadata.Commands;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.Isolation;
 import io.raftlog.partition.LocalPartition;
@@ -16,12 +20,17 @@ import io.raftlog.partition.QueueLeader;
 import io.raftlog.partition.QueueLeader.Acquired;
 import io.raftlog.partition.queue.Acknowledgement;
 import io.raftlog.partition.queue.Demand;
+import io.raftlog.partition.queue.QueueCopy;
 import io.raftlog.partition.queue.QueuePolicy;
 import io.raftlog.partition.queue.QueueRefusedException;
 import io.raftlog.partition.v1.QueueChange;
 import io.raftlog.peer.v1.QueueCall;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.v1.ExportQueueRequest;
+import io.raftlog.protocol.v1.ExportQueueResponse;
+import io.raftlog.protocol.v1.ImportQueueRequest;
+import io.raftlog.protocol.v1.ImportQueueResponse;
 import io.raftlog.protocol.v1.ListDeadRecordsResponse;
 import io.raftlog.protocol.v1.QueueStart;
 import io.raftlog.protocol.v1.QueueStatus;
@@ -226,6 +235,48 @@ public final class QueueHandler {
         QueuePolicy policy = settings(queue).policy();
         return routing.withReplica(
                 id, replica -> atLeader(id, leader -> leader.retryDead(queue, first, end, policy, clock.millis())));
+    }
+
+    public CompletableFuture<ExportQueueResponse> export(ExportQueueRequest request) {
+        PartitionId id = Protos.partitionId(request.getPartition());
+        QueuePolicy policy = settings(request.getQueue()).policy();
+        return routing.withReplica(
+                        id,
+                        replica -> atLeader(id, leader -> leader.export(request.getQueue(), policy, clock.millis())))
+                .thenApplyAsync(
+                        state -> ByteString.copyFrom(Hashing.sha256()
+                                                .hashBytes(state.asReadOnlyByteBuffer())
+                                                .asBytes())
+                                        .equals(request.getKnownHash())
+                                ? ExportQueueResponse.getDefaultInstance()
+                                : ExportQueueResponse.newBuilder()
+                                        .setState(state)
+                                        .build(),
+                        executor);
+    }
+
+    /** See {@link QueueLeader#copy}. */
+    public CompletableFuture<ImportQueueResponse> copy(ImportQueueRequest request) {
+        PartitionId id = Protos.partitionId(request.getPartition());
+        RequestException.throwIfPresent(
+                Commands.checkLevel(QueueLeader.PACKED_LEVEL, routing.image().level()));
+        return onExecutor(() -> {
+                    QueueCopy source;
+                    try {
+                        source = new QueueCopy(request.getState());
+                    } catch (IllegalArgumentException e) {
+                        throw RequestException.invalid(String.valueOf(e.getMessage()));
+                    }
+                    return routing.withReplica(
+                            id,
+                            replica -> atLeader(
+                                    id, leader -> leader.copy(request.getQueue(), source, request.getFirstOffset())));
+                })
+                .thenApply(next -> {
+                    var response = ImportQueueResponse.newBuilder();
+                    next.ifPresent(response::setNextOffset);
+                    return response.build();
+                });
     }
 
     /** Serves a call of the coordinator. Only the result of DESCRIBE has content. */

@@ -130,13 +130,18 @@ public final class TransactionHandler {
 
     /** Waits for the markers and offsets of the decided transactions, and returns the fingerprint of the decisions. */
     public CompletableFuture<AwaitMarkersResponse> awaitMarkers(AwaitMarkersRequest request) {
-        Set<ByteString> topics = Set.copyOf(request.getTopicIdsList());
+        return awaitMarkers(Set.copyOf(request.getTopicIdsList()))
+                .thenApply(fingerprint -> AwaitMarkersResponse.newBuilder()
+                        .setFingerprint(fingerprint)
+                        .build());
+    }
+
+    /** @param topics the ids of the topics whose markers matter; empty for all */
+    CompletableFuture<Long> awaitMarkers(Set<ByteString> topics) {
         Predicate<Transaction> matters = transaction -> topics.isEmpty()
                 || transaction.offsets()
                 || transaction.partitions().stream().anyMatch(id -> topics.contains(ByteStrings.of(id.topicId())));
-        return metadata.freshImage()
-                .thenCompose(
-                        image -> metadata.compute(() -> coordinator.replica().fingerprint()))
+        return fingerprint()
                 .thenCompose(fingerprint -> coordinator
                         .awaitEnd(coordinator.replica().ending().stream()
                                 .filter(matters)
@@ -148,10 +153,20 @@ public final class TransactionHandler {
                                         "a transaction is decided, but has not ended in all its partitions",
                                         "see it:  raftlog transaction list");
                             }
-                            return AwaitMarkersResponse.newBuilder()
-                                    .setFingerprint(fingerprint)
-                                    .build();
+                            return fingerprint;
                         }));
+    }
+
+    /** See {@link io.raftlog.metadata.transaction.Transactions#fingerprint}. It includes every decision before the call. */
+    CompletableFuture<Long> fingerprint() {
+        return metadata.freshImage()
+                .thenCompose(
+                        image -> metadata.compute(() -> coordinator.replica().fingerprint()));
+    }
+
+    /** Throws {@link RequestException} unless this node is the coordinator. */
+    void requireCoordinator() {
+        var unused = coordinatorEpoch.getAsLong();
     }
 
     /**

@@ -21,6 +21,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -88,6 +89,9 @@ public interface GroupCoordinator {
      */
     CompletableFuture<GroupOffsets> stableOffsets(
             String groupId, Optional<MemberEpoch> member, Collection<PartitionId> partitions);
+
+    /** The groups that have recently committed offsets in a transaction at this node. */
+    Set<String> transactionalGroups();
 
     /** All groups, ordered by id. */
     CompletableFuture<List<ListedGroup>> list();

@@ -40,7 +40,8 @@ public final class LogPolicies {
                 segmentBytes,
                 jitterMs == 0 ? segmentMs : segmentMs - new SplittableRandom(id.hashCode()).nextLong(jitterMs),
                 topic.hasRetention() ? Optional.of(retention(values)) : Optional.empty(),
-                topic.isCompacted() ? Optional.of(compaction(values)) : Optional.empty());
+                topic.isCompacted() ? Optional.of(compaction(values)) : Optional.empty(),
+                !topic.mirrorSource().isEmpty());
     }
 
     private static RetentionPolicy retention(Map<String, Object> values) {

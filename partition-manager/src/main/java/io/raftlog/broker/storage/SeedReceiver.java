@@ -82,7 +82,8 @@ public record SeedReceiver(
                             manifest.getLogStartOffset(),
                             manifest.getTailOffset(),
                             manifest.getRemovedTombstonesEnd(),
-                            manifest.getFingerprint()));
+                            manifest.getFingerprint(),
+                            manifest.getTruncatedTerm()));
         } catch (IllegalArgumentException e) {
             throw new SeedRejectedException("invalid manifest: " + e.getMessage(), e);
         }

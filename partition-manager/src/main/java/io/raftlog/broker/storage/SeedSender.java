@@ -150,7 +150,8 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
                 .setLogStartOffset(manifest.origin().logStartOffset())
                 .setTailOffset(manifest.origin().tailOffset())
                 .setRemovedTombstonesEnd(manifest.origin().removedTombstonesEnd())
-                .setFingerprint(manifest.origin().fingerprint());
+                .setFingerprint(manifest.origin().fingerprint())
+                .setTruncatedTerm(manifest.origin().truncatedTerm());
         manifest.files()
                 .forEach(file -> message.addFilesBuilder().setName(file.name()).setSizeBytes(file.sizeBytes()));
         return SeedResponse.newBuilder().setManifest(message).build();

@@ -8,6 +8,8 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.EmptyBatch;
+import io.raftlog.record.RecordBatches;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashSet;
@@ -57,6 +59,20 @@ class FetchHandlerTest {
         first.append(MemoryNode.batch(100));
 
         waiting.join().close();
+    }
+
+    /** kafka-go crashes on two empty batches in a row. */
+    @Test
+    void aKafkaClientGetsNoTwoEmptyBatchesInARow() throws IOException {
+        for (int records : List.of(1, 0, 0, 1, 0, 0)) {
+            first.append(records == 0 ? EmptyBatch.spanning(0, 1, 0) : MemoryNode.batch(100));
+        }
+
+        try (var reply = handler.find(request(10_000, 1, 0)).join()) {
+            assertThat(RecordBatches.in(reply.partitions().get(0).batches().read()))
+                    .map(batch -> batch.baseOffset() + ":" + batch.count())
+                    .containsExactly("0:1", "3:1", "5:0");
+        }
     }
 
     @Test

@@ -229,6 +229,8 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 node -> true,
                 NodeSecurityStatus::getDefaultInstance,
                 Runnable::run);
+        var transactionHandler =
+                new TransactionHandler(transactions, () -> groups.epoch(), metadata, Authorizer.ALLOW_ALL, clock);
         return new Handlers(
                 produce(Duration.ZERO, Optional::empty),
                 fetch(1 << 20),
@@ -255,7 +257,17 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         Optional::empty, Optional::empty, () -> 0, index -> List.of(), PeerPorts.DISCONNECTED),
                 new GroupHandler(NODE, groups, transactions, metadata, leaderQueries, GROUP_SETTINGS, clock, () -> 0),
                 queues(),
-                new TransactionHandler(transactions, () -> groups.epoch(), metadata, Authorizer.ALLOW_ALL, clock),
+                transactionHandler,
+                new MomentHandler(
+                        NODE,
+                        transactionHandler,
+                        groups,
+                        leaderQueries,
+                        metadata,
+                        PeerPorts.DISCONNECTED,
+                        node -> true,
+                        clock,
+                        () -> 0),
                 new SecurityHandler(
                         metadata,
                         peers,

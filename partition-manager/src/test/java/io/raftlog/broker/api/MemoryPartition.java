@@ -229,6 +229,21 @@ public final class MemoryPartition implements LocalPartition {
     }
 
     @Override
+    public long truncationPoint(long offset) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<AppendResult> truncate(long offset, long endOffset) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<AppendResult> limitCompaction(long offset) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
     public synchronized CompletableFuture<AppendResult> advanceLogStart(long offset) {
         if (leaderId != 1) {
             return CompletableFuture.completedFuture(new AppendResult.Refused(notLeader()));
@@ -309,6 +324,12 @@ public final class MemoryPartition implements LocalPartition {
         public void read(ByteBuffer target, int from) throws IOException {
             reads.incrementAndGet();
             batches.read(target, from);
+        }
+
+        @Override
+        public boolean mayHaveAdjacentGaps() throws IOException {
+            batches.prefetch();
+            return batches.mayHaveAdjacentGaps();
         }
 
         @Override

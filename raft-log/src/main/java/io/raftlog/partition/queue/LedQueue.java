@@ -97,6 +97,10 @@ public final class LedQueue {
                     .min()
                     .orElse(Long.MAX_VALUE);
         }
+        if (state.isCopied()) {
+            // A change would end the copying, although no worker has come yet.
+            return;
+        }
         if (policy.deliveryLimit() < enforcedLimit) {
             for (var range = firstExhausted(0);
                     range.isPresent();

@@ -46,6 +46,11 @@ public final class PartitionQueues {
         return queues.containsKey(queue);
     }
 
+    /** Whether the queue exists, a mirror has set its state, and no worker has changed it. */
+    public boolean isCopied(String queue) {
+        return contains(queue) && get(queue).isCopied();
+    }
+
     /**
      * The version that a call of the coordinator must exceed. A deleted queue leaves no trace of its own, so the latest deletion
      * of any queue counts for it.
@@ -53,6 +58,11 @@ public final class PartitionQueues {
     public long version(String queue) {
         QueueState state = queues.get(queue);
         return state == null ? deletedVersion : state.version();
+    }
+
+    /** The principal for whose share of the heap a queue counts. */
+    public String owner(String queue) {
+        return get(queue).owner();
     }
 
     QueueState get(String queue) {
@@ -85,6 +95,9 @@ public final class PartitionQueues {
         if (state != null) {
             state.raiseVersion(change.getVersion());
             change.getRangesList().forEach(range -> state.evolve(range, logStartOffset));
+            if (change.getCopied()) {
+                state.markCopied();
+            }
         }
         if (change.getDelete()) {
             queues.remove(change.getQueue());
@@ -97,6 +110,11 @@ public final class PartitionQueues {
             logStartOffset = offset;
             queues.values().forEach(state -> state.advanceLogStart(offset));
         }
+    }
+
+    /** Follows a truncation of the whole log. */
+    public void lowerLogStart(long offset) {
+        logStartOffset = Math.min(logStartOffset, offset);
     }
 
     /** Reports the owner and the estimated heap bytes of each queue. */

@@ -133,6 +133,10 @@ final class QueueState {
         return 2 * (waiting.heapBytes() + dead.heapBytes());
     }
 
+    void markCopied() {
+        copied = true;
+    }
+
     void raiseVersion(long to) {
         version = Math.max(version, to);
     }

@@ -20,9 +20,11 @@ public record SeedManifest(EntryPosition position, long endOffset, List<SeedFile
      * @param tailOffset the offset at which the segments continue the receiver's log; 0 if they replace it
      * @param removedTombstonesEnd see {@link io.raftlog.log.RemovedTombstones}
      * @param fingerprint identifies the source's batch with the receiver's last record; 0 if it has none any more
+     * @param truncatedTerm see {@link io.raftlog.partition.PartitionCheckpoint#truncatedTerm}
      */
-    public record Origin(long logStartOffset, long tailOffset, long removedTombstonesEnd, long fingerprint) {
-        public static final Origin NONE = new Origin(0, 0, 0, 0);
+    public record Origin(
+            long logStartOffset, long tailOffset, long removedTombstonesEnd, long fingerprint, long truncatedTerm) {
+        public static final Origin NONE = new Origin(0, 0, 0, 0, 0);
     }
 
     /** The limit on the files of one seed. It suffices for a partition of 12 TiB with the default segment size. */

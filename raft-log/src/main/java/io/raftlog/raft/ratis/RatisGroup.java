@@ -27,6 +27,7 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -40,6 +41,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class RatisGroup implements RaftGroupHandle {
+    private static final long STEP_DOWN_TIMEOUT_MS = 1_000;
+
     private final RaftServer server;
     private final RaftGroupId groupId;
     private final IntSupplier clusterLevel;
@@ -206,6 +209,21 @@ public final class RatisGroup implements RaftGroupHandle {
             throw new CompletionException(new ProposalRejectedException("rejected before it was appended", cause));
         }
         throw new CompletionException(cause);
+    }
+
+    @Override
+    public CompletableFuture<?> stepDown() {
+        try {
+            return server.transferLeadershipAsync(new TransferLeadershipRequest(
+                    clientId,
+                    server.getId(),
+                    groupId,
+                    callIds.incrementAndGet(),
+                    /* newLeader= */ null,
+                    STEP_DOWN_TIMEOUT_MS));
+        } catch (IOException | RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     @Override

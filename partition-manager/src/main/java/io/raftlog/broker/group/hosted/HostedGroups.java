@@ -1,5 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
+import com.google.common.cache.CacheBuilder;
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.config.GroupSettings;
@@ -39,10 +40,12 @@ import io.raftlog.protocol.v1.Rebalance;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -94,6 +97,10 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     private final AtomicInteger queuedScans = new AtomicInteger();
     private final KeyedExecutor scans;
     private final HostedQueues queues;
+    private final Set<String> transactionalGroups = Collections.newSetFromMap(CacheBuilder.newBuilder()
+            .expireAfterWrite(Duration.ofHours(1))
+            .<String, Boolean>build()
+            .asMap());
     private volatile Usage usage = Usage.NONE;
 
     HostedGroups(
@@ -155,6 +162,17 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
     /** Gives the coordinator its way to the partitions' leaders. Requests about queues wait until then. */
     public void connect(QueueCalls leaders) {
         queues.connect(leaders);
+    }
+
+    /** Called once the coordinator has accepted a group's offsets for a transaction. */
+    <T> T committedInTransaction(String groupId, T result) {
+        transactionalGroups.add(groupId);
+        return result;
+    }
+
+    @Override
+    public Set<String> transactionalGroups() {
+        return Set.copyOf(transactionalGroups);
     }
 
     HostedQueues queues() {
@@ -325,7 +343,8 @@ public final class HostedGroups implements GroupCoordinator, MetadataLeadership,
                     "commit-in-transaction",
                     commit.groupId(),
                     producer,
-                    operations -> operations.commitInTransaction(commit, producer));
+                    operations ->
+                            committedInTransaction(commit.groupId(), operations.commitInTransaction(commit, producer)));
         }));
     }
 

@@ -550,8 +550,10 @@ public final class KafkaGroups {
                                                 claiming(
                                                         context,
                                                         known.groupId(),
-                                                        operations -> operations.commitInTransaction(
-                                                                context, known, topicIds))))))
+                                                        operations -> groups.committedInTransaction(
+                                                                known.groupId(),
+                                                                operations.commitInTransaction(
+                                                                        context, known, topicIds)))))))
                 .exceptionally(failure -> refused(context, known, error(failure)))
                 .thenApply(committed -> response.merge(committed).build().data());
     }

@@ -49,6 +49,7 @@ import io.raftlog.protocol.v1.ListedOffset;
 import io.raftlog.protocol.v1.ProduceRequest;
 import io.raftlog.protocol.v1.ProduceResponse;
 import io.raftlog.protocol.v1.TrimPartitionResponse;
+import io.raftlog.protocol.v1.TruncateCopyResponse;
 import io.raftlog.record.RecordBatch;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -126,6 +127,16 @@ final class BrokerService {
                 caller -> ServerCalls.asyncUnaryCall((request, out) ->
                         service.fetch(caller, request, (ServerCallStreamObserver<FetchResponse>) out)));
         endpoints.unary(BrokerGrpc.getAppendCopiesMethod(), BrokerService::copyPermissions, service::appendCopies);
+        endpoints.unary(
+                BrokerGrpc.getTruncateCopyMethod(),
+                request -> List.of(
+                        ALTER.topic(topicId(request.getPartition())),
+                        DELETE.records(new Resource.TopicId(topicId(request.getPartition())))),
+                (caller, request) -> handlers.produce()
+                        .truncate(request)
+                        .thenApply(offset -> TruncateCopyResponse.newBuilder()
+                                .setOffset(offset)
+                                .build()));
         endpoints.unary(
                 BrokerGrpc.getListOffsetsMethod(),
                 /* requiresReadyNode= */ true,
@@ -216,6 +227,13 @@ final class BrokerService {
                         request.getSource(),
                         buffers(request.getBatchesList()),
                         request.getLogStartOffset())
+                .thenCompose(appended -> request.hasCompactionLimit()
+                        ? handlers.produce()
+                                .limitCompaction(
+                                        Protos.partitionId(request.getPartition()),
+                                        request.getSource(),
+                                        request.getCompactionLimit())
+                        : CompletableFuture.completedFuture(null))
                 .thenApply(appended -> AppendCopiesResponse.getDefaultInstance());
     }
 

@@ -16,7 +16,7 @@ public record ClientServices(Api api, Handlers handlers, int maxBytesPerStream) 
         ClusterService.bind(endpoints, handlers);
         GroupService.bind(endpoints, handlers.groups(), handlers.configs());
         QueueService.bind(endpoints, handlers.groups(), handlers.queues());
-        TransactionService.bind(endpoints, handlers.transactions());
+        TransactionService.bind(endpoints, handlers.transactions(), handlers.moments());
         SecurityService.bind(endpoints, handlers.security(), handlers.securityStatus());
         return endpoints;
     }

@@ -18,6 +18,7 @@ import io.raftlog.broker.api.Api;
 import io.raftlog.broker.runtime.ListEntries;
 import io.raftlog.protocol.MessageEntries;
 import io.raftlog.protocol.v1.BrokerGrpc;
+import io.raftlog.protocol.v1.QueuesGrpc;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -37,7 +38,8 @@ final class MessageGuard {
 
     private static final Set<String> WITH_RECORDS = Set.of(
             BrokerGrpc.getProduceMethod().getFullMethodName(),
-            BrokerGrpc.getAppendCopiesMethod().getFullMethodName());
+            BrokerGrpc.getAppendCopiesMethod().getFullMethodName(),
+            QueuesGrpc.getImportQueueMethod().getFullMethodName());
 
     private MessageGuard() {}
 

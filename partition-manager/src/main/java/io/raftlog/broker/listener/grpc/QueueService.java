@@ -45,6 +45,9 @@ import java.util.stream.Stream;
  */
 final class QueueService {
     private static final int MAX_ACKNOWLEDGEMENTS = 4_000;
+    /** How many exports run at a time. Each holds a queue's state in the heap. */
+    private static final int EXPORT_QUEUES = 4;
+
     private static final long MAX_DELAY_MS = Duration.ofDays(365).toMillis();
 
     private final Api api;
@@ -110,6 +113,20 @@ final class QueueService {
                         Protos.partitionId(request.getPartition()),
                         request.getFirstOffset(),
                         request.getEndOffset()));
+        endpoints.bulk(
+                QueuesGrpc.getExportQueueMethod(),
+                request -> Math.floorMod(request.getPartition().hashCode(), EXPORT_QUEUES),
+                request -> List.of(
+                        DESCRIBE.group(request.getQueue()),
+                        DESCRIBE.topic(
+                                Protos.partitionId(request.getPartition()).topicId())),
+                (caller, request) -> queues.export(request));
+        endpoints.bulk(
+                QueuesGrpc.getImportQueueMethod(),
+                request -> List.of(
+                        READ.offsetReset(request.getQueue()),
+                        READ.topic(Protos.partitionId(request.getPartition()).topicId())),
+                (caller, request) -> queues.copy(request));
     }
 
     private QueueWorker worker(Caller caller, String queue, ByteString memberId) {

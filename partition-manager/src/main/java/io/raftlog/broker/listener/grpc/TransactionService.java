@@ -3,11 +3,13 @@ package io.raftlog.broker.listener.grpc;
 import static io.raftlog.broker.access.Permission.Operation.ALTER;
 import static io.raftlog.broker.access.Permission.Operation.CLUSTER_ACTION;
 import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+import static io.raftlog.broker.access.Permission.Operation.READ;
 import static io.raftlog.broker.access.Permission.Operation.WRITE;
 
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.CallerView;
+import io.raftlog.broker.api.MomentHandler;
 import io.raftlog.broker.api.TransactionHandler;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
@@ -19,7 +21,7 @@ import java.util.stream.Stream;
 final class TransactionService {
     private TransactionService() {}
 
-    static void bind(GrpcEndpoints endpoints, TransactionHandler transactions) {
+    static void bind(GrpcEndpoints endpoints, TransactionHandler transactions, MomentHandler moments) {
         Api api = endpoints.api();
         endpoints.unary(
                 TransactionsGrpc.getBeginTransactionMethod(),
@@ -65,6 +67,14 @@ final class TransactionService {
                                 .map(id -> DESCRIBE.topic(Protos.uuid("topic_ids", id)))
                                 .toList(),
                 (caller, request) -> transactions.awaitMarkers(request));
+        endpoints.bulk(
+                TransactionsGrpc.getTakeMomentMethod(),
+                request -> request.getTopicIdsCount() == 0
+                        ? List.of(READ.allTopics())
+                        : request.getTopicIdsList().stream()
+                                .map(id -> READ.topic(Protos.uuid("topic_ids", id)))
+                                .toList(),
+                (caller, request) -> moments.take(request, api.view(caller)));
     }
 
     /** The owner of a transactional id may abort its transaction, and so may an operator. */
