@@ -277,8 +277,8 @@ class MirrorTest {
                         .containsPattern("sound +following")
                         .containsPattern("trimmed/0 stopped at offset 10: .*deleted the offsets 10 to 14.*--accept-gap")
                         .containsPattern("recreated/0 stopped at offset 10: .*deleted and created again")
-                        .containsPattern("truncated/0 stopped at offset 10: the source ends there.*topic delete")
-                        .containsPattern("rewritten/0 stopped at offset 1\\d: .*different records.*topic delete")
+                        .containsPattern("truncated/0 stopped at offset 10: the source ends there.*--adopt")
+                        .containsPattern("rewritten/0 stopped at offset 1\\d: .*different records.*--adopt")
                         .containsPattern("rotten/0 stopped at offset 10: .*checksum.*--skip-invalid-batches"));
         assertThat(raftlog.rows("sound")).hasSize(20);
         bad.forEach(topic -> assertThat(raftlog.rows(topic)).as(topic).isEqualTo(before.get(topic)));
@@ -293,6 +293,10 @@ class MirrorTest {
                 .map(ConsumerRecord::offset)
                 .hasSize(15)
                 .doesNotContain(10L);
+
+        commands.start("mirror --apply --adopt" + from("truncated,rewritten"))
+                .awaitOutput("in sync", "rewritten-0-10-", "truncated-0-10-");
+        assertThat(commands.run("mirror compare" + from("truncated,rewritten"))).startsWith("equal");
     }
 
     @Test
@@ -364,9 +368,7 @@ class MirrorTest {
         create("taken", 1, Map.of());
         create("odd", 1, Map.of("preallocate", "true", "max.message.bytes", "100000000"));
         commands.run("topic create taken");
-        create("table", 1, Map.of("cleanup.policy", "compact"));
-        commands.run("topic create table -p 1");
-        assertThat(commands.fail("mirror --adopt --apply" + from("table"))).contains("is compacted");
+
         create("grown", 1, Map.of());
         commands.start("mirror --apply" + from("grown")).awaitOutput("in sync").kill();
         commands.run("topic alter grown --partitions 2 --accept-key-order-break");

@@ -1,6 +1,7 @@
 package io.raftlog.tools.mirror;
 
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Injected bugs in mirrors. */
@@ -9,7 +10,7 @@ public final class MirrorBugs {
 
     private MirrorBugs() {}
 
-    public static boolean reached(Mirror mirror, Mirror.Checkpoint checkpoint) {
+    static boolean reached(Mirror mirror, Mirror.Checkpoint checkpoint, Predicate<MirroredPartition> isLeftOut) {
         return true;
     }
 

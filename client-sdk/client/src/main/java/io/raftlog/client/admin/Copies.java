@@ -38,6 +38,18 @@ public interface Copies {
      */
     record End(long offset, Map<Long, Long> openTransactions) {}
 
+    /**
+     * The ends of partitions and the offsets of transactional groups. A transaction that was committed before the moment is complete in them,
+     * and every other one is open at its ends or lies beyond them.
+     *
+     * @param consistent whether that holds. If not, only the ids of the groups are of use
+     * @param timeMs milliseconds since 1970, by the cluster's clock
+     * @param ends unavailable partitions are missing
+     * @param groups the offsets of the groups that commit them in transactions, by group id
+     */
+    record Moment(
+            boolean consistent, long timeMs, Map<PartitionId, End> ends, Map<String, List<CommittedOffset>> groups) {}
+
     /** Lists all topics, ordered by name. Includes every topic whose creation was acknowledged before this call. */
     CompletableFuture<List<Topic>> topics();
 
@@ -70,6 +82,47 @@ public interface Copies {
      * @param logStartOffset the records below this offset are deleted after the append; 0 for none
      */
     CompletableFuture<Void> append(PartitionId partition, String source, List<ByteBuffer> batches, long logStartOffset);
+
+    /**
+     * Returns the highest offset up to this one to which a mirrored partition can be {@linkplain #truncate truncated}. It is 0 if the leader has
+     * compacted or deleted the records there.
+     *
+     * @param source as for {@link #append}
+     */
+    CompletableFuture<Long> truncationPoint(PartitionId partition, String source, long offset);
+
+    /**
+     * Removes the records of a mirrored partition from a {@link #truncationPoint} on, inclusive. No replica may have compacted them. Fails with
+     * {@code COPY_REFUSED} unless the log ends at {@code endOffset}, and has no open transaction. A retry is safe.
+     */
+    CompletableFuture<Void> truncate(PartitionId partition, String source, long offset, long endOffset);
+
+    /**
+     * Keeps the records from this offset on, inclusive, out of compaction while the topic is a mirror.
+     *
+     * @param offset {@link Long#MAX_VALUE} for no limit
+     */
+    CompletableFuture<Void> limitCompaction(PartitionId partition, String source, long offset);
+
+    /**
+     * Takes a moment of these topics. The cluster may delay commits for a few of its own round trips, and paces such delays.
+     *
+     * @param groupIds the groups of earlier moments
+     */
+    CompletableFuture<Moment> takeMoment(List<UUID> topicIds, Set<String> groupIds);
+
+    /**
+     * Reads which records of a partition a queue has finished, delayed and given up, in an opaque form.
+     *
+     * @param known an earlier result, which is not transferred again if it is still current; may be empty
+     */
+    CompletableFuture<ByteBuffer> exportQueue(String queue, PartitionId partition, ByteBuffer known);
+
+    /**
+     * Gives a queue an {@linkplain #exportQueue exported} state. Does nothing unless {@link #commitQueue} has created it, and no worker has
+     * used it since. After a failure, some records may have the new state and others the old one.
+     */
+    CompletableFuture<Void> importQueue(String queue, PartitionId partition, ByteBuffer state);
 
     /**
      * Waits until every transaction that was decided before this call has its markers and its offsets. If two calls return the

@@ -2,26 +2,32 @@ package io.raftlog.tools.backup;
 
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Copies;
+import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.FileTree;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.GroupOffset;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import io.raftlog.tools.mirror.AccessCopy;
+import io.raftlog.tools.mirror.GroupSync;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Span;
 import io.raftlog.tools.mirror.TopicSettings;
 import io.raftlog.tools.mirror.Workers;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -65,6 +71,9 @@ public final class Backup {
     private final Map<PartitionId, Partition> finished = new ConcurrentHashMap<>();
     private final Map<PartitionId, PartitionCopy> started = new ConcurrentHashMap<>();
     private final Set<Topic> deleted = ConcurrentHashMap.newKeySet();
+    /** See {@link GroupOffset#jobs}; by queue. */
+    private final Map<String, Map<PartitionId, String>> jobs = new HashMap<>();
+
     private List<Topic> topics = List.of();
     private long lastCheckpointNanos = System.nanoTime();
 
@@ -147,6 +156,7 @@ public final class Backup {
     /** Takes another moment while compaction has passed the last one. Each leaves less to copy. */
     private Moment copyToMoment() throws Exception {
         for (int attempt = 1; ; attempt++) {
+            exportQueues();
             Moment moment = Moment.take(client.admin(), selectedTopics);
             Set<PartitionId> withGaps = copyAll(moment.topics(), moment.ends());
             List<String> overtaken = new ArrayList<>();
@@ -162,6 +172,39 @@ public final class Backup {
                                         + " is compacted, and written faster than it is copied: the backup may lack keys that were written meanwhile; raise --max-rate"));
                 return moment;
             }
+        }
+    }
+
+    /** Reads the states of the queues. They come before the moment, so that no job is finished whose output the backup lacks. */
+    private void exportQueues() throws Exception {
+        jobs.clear();
+        Set<UUID> topicIds = topics.stream().map(Topic::id).collect(Collectors.toSet());
+        for (GroupListing queue : Workers.await(client.admin().listGroups()).stream()
+                .filter(GroupListing::queue)
+                .toList()) {
+            Map<PartitionId, String> states = new HashMap<>();
+            for (Copies.CommittedOffset offset : Workers.await(copies.offsets(queue.groupId()))) {
+                try {
+                    if (topicIds.contains(offset.partition().topicId())) {
+                        ByteBuffer state = Workers.await(
+                                copies.exportQueue(queue.groupId(), offset.partition(), ByteBuffer.allocate(0)));
+                        states.put(
+                                offset.partition(),
+                                StandardCharsets.US_ASCII
+                                        .decode(Base64.getEncoder().encode(state))
+                                        .toString());
+                    }
+                } catch (RaftlogException e) {
+                    if (GroupSync.isUnsupported(e)) {
+                        listener.warn("queue " + Names.printable(queue.groupId())
+                                + " is saved by its oldest unfinished jobs alone, because a node is not upgraded yet");
+                        break;
+                    } else if (e.code() != ErrorCode.UNKNOWN_TOPIC && e.code() != ErrorCode.UNKNOWN_GROUP) {
+                        throw e;
+                    }
+                }
+            }
+            jobs.put(queue.groupId(), states);
         }
     }
 
@@ -305,7 +348,9 @@ public final class Backup {
                                         names.getOrDefault(each.partition(), ""),
                                         each.partition().partition(),
                                         each.offset(),
-                                        each.metadata()))
+                                        each.metadata(),
+                                        Optional.ofNullable(jobs.getOrDefault(group.getKey(), Map.of())
+                                                .get(each.partition()))))
                                 .toList(),
                         moment.queues().contains(group.getKey())))
                 .filter(group -> !group.offsets().isEmpty())

@@ -8,12 +8,15 @@ import io.raftlog.tools.mirror.Fetcher;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Source;
 import io.raftlog.tools.mirror.Span;
+import io.raftlog.tools.mirror.TopicSelection;
 import java.io.IOException;
 import java.io.Reader;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -47,7 +50,7 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
     }
 
     @Override
-    public List<Topic> topics(Set<String> names, Refusals refusals) {
+    public List<Topic> topics(TopicSelection selected, Refusals refusals) {
         return manifest.topics().stream()
                 .map(topic -> new Topic(
                         topic.name(),
@@ -78,7 +81,13 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
                     .forEach(each -> offsets.computeIfAbsent(group.id(), id -> new HashMap<>())
                             .put(
                                     new TopicPartition(each.topic(), each.partition()),
-                                    new Offset(each.offset(), each.metadata())));
+                                    new Offset(
+                                            each.offset(),
+                                            each.metadata(),
+                                            each.jobs()
+                                                    .map(Base64.getDecoder()::decode)
+                                                    .map(ByteBuffer::wrap),
+                                            -1)));
         }
         Set<String> queues = manifest.groups().stream()
                 .filter(Manifest.Group::queue)

@@ -141,8 +141,13 @@ public record Manifest(
      * A committed offset of a consumer group.
      *
      * @param metadata the metadata that was committed with the offset
+     * @param jobs of a queue: which records are finished, delayed and dead, in Base64; absent from old backups
      */
-    public record GroupOffset(String topic, int partition, long offset, String metadata) {}
+    public record GroupOffset(String topic, int partition, long offset, String metadata, Optional<String> jobs) {
+        public GroupOffset(String topic, int partition, long offset, String metadata) {
+            this(topic, partition, offset, metadata, Optional.empty());
+        }
+    }
 
     /**
      * Returns a manifest that is restricted to the given topics. It keeps their committed offsets, and the settings of

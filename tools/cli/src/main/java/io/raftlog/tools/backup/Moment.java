@@ -13,6 +13,7 @@ import io.raftlog.model.MirrorReport;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.mirror.TopicSelection;
 import io.raftlog.tools.mirror.Workers;
 import java.time.Duration;
 import java.util.HashMap;
@@ -133,7 +134,7 @@ record Moment(
 
     static List<Topic> topics(Copies copies, Set<String> names) throws Exception {
         return Workers.await(copies.topics()).stream()
-                .filter(topic -> names.isEmpty() || names.contains(topic.name()))
+                .filter(topic -> TopicSelection.of(names).includes(topic.name()))
                 .toList();
     }
 

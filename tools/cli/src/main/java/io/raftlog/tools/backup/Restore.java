@@ -19,6 +19,7 @@ import io.raftlog.tools.mirror.MirrorClock;
 import io.raftlog.tools.mirror.Promotion;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.TopicPlan;
+import io.raftlog.tools.mirror.TopicSelection;
 import io.raftlog.tools.mirror.Workers;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -155,7 +156,7 @@ public final class Restore {
                 client,
                 new FolderSource(backup, manifest, nodes),
                 new Mirror.Options(
-                        Set.of(),
+                        TopicSelection.ALL,
                         options.renames(),
                         options.replicas(),
                         options.configs(),

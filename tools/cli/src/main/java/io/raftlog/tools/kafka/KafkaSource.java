@@ -1,8 +1,11 @@
 package io.raftlog.tools.kafka;
 
+import io.raftlog.broker.config.ConfigKeys;
+import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.MirrorReport;
+import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.record.RecordHeader;
@@ -11,6 +14,7 @@ import io.raftlog.tools.mirror.Comparison;
 import io.raftlog.tools.mirror.Fetcher;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Source;
+import io.raftlog.tools.mirror.TopicSelection;
 import io.raftlog.tools.mirror.TopicSettings;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +27,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -34,13 +37,14 @@ import org.apache.kafka.clients.admin.AlterConfigsOptions;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.GroupListing;
-import org.apache.kafka.clients.admin.ListConfigResourcesOptions;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsResult;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.ListOffsetsResult;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsResult;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -59,6 +63,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
@@ -93,6 +98,13 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
 
     /** The target's quorum replaces the first, and its racks have other names. */
     private static final Set<String> NOT_COPIED = Set.of("min.insync.replicas", TopicConfigs.LEADER_RACKS);
+
+    /** The settings of a queue for which a broker has defaults of its own, and that change what is delivered. */
+    private static final Set<String> INHERITED_BY_QUEUES =
+            Set.of("share.record.lock.duration.ms", "share.delivery.count.limit", "share.partition.max.record.locks");
+
+    private static final Map<String, Object> GROUP_DEFAULTS =
+            GroupSettings.definitions().defaultValues();
 
     private final String servers;
     private final Map<String, Object> settings;
@@ -166,12 +178,6 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
         return new io.raftlog.model.TopicPartition(partition.topic(), partition.partition());
     }
 
-    /** A topic's id as Kafka's protocol shows it. */
-    public static String idOf(UUID topicId) {
-        return new org.apache.kafka.common.Uuid(topicId.getMostSignificantBits(), topicId.getLeastSignificantBits())
-                .toString();
-    }
-
     @Override
     public String id() {
         return clusterId;
@@ -232,14 +238,18 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
     }
 
     @Override
-    public List<Topic> topics(Set<String> names, Refusals refusals) throws InterruptedException {
-        if (names.isEmpty() && isDenied(admin.describeTopics(List.of(PROBE)).allTopicNames())) {
+    public List<Topic> topics(TopicSelection selected, Refusals refusals) throws InterruptedException {
+        if (!selected.isByName()
+                && isDenied(admin.describeTopics(List.of(PROBE)).allTopicNames())) {
             refusals.add(
                     "the source may hide topics, because its user may not describe all of them",
                     "name the topics with --topic, or copy the visible ones:  --partial");
         }
-        Set<String> all =
-                new TreeSet<>(names.isEmpty() ? await(admin.listTopics().names()) : names);
+        Set<String> all = new TreeSet<>(
+                selected.isByName()
+                        ? selected.included()
+                        : await(admin.listTopics().names()));
+        all.removeIf(name -> !selected.includes(name));
         var descriptions = admin.describeTopics(all, new DescribeTopicsOptions().includeAuthorizedOperations(true))
                 .topicNameValues();
         var configs = admin.describeConfigs(
@@ -307,25 +317,47 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
             return List.of();
         }
         Map<String, KafkaFuture<Map<TopicPartition, Offset>>> offsets = offsets(listed);
-        Map<String, Map<String, String>> configs = groupConfigs();
+        var configs = admin.describeConfigs(
+                        listed.stream().map(KafkaSource::groupResource).toList())
+                .values();
         List<Group> groups = new ArrayList<>();
         for (GroupListing group : listed) {
+            String label = "group \"" + Names.printable(group.groupId()) + "\"";
             var committed = Objects.requireNonNull(offsets.get(group.groupId()));
+            KafkaFuture<Config> configuring = Objects.requireNonNull(configs.get(groupResource(group)));
             if (isDenied(committed)) {
-                refusals.add("group \"" + Names.printable(group.groupId()) + "\": the source denies Describe", PARTIAL);
+                refusals.add(label + ": the source denies Describe", PARTIAL);
                 continue;
             }
+            // A consumer group's settings are only timeouts, but those of a queue decide which records it delivers, and
+            // how often.
+            if (isQueue(group) && isDenied(configuring)) {
+                refusals.add(label + ": the source denies DescribeConfigs, which a queue needs", PARTIAL);
+                continue;
+            }
+            Optional<Map<TopicPartition, Offset>> read = awaitUnless(
+                    committed,
+                    isQueue(group)
+                            ? Set.of(GroupIdNotFoundException.class, RetriableException.class)
+                            : Set.of(GroupIdNotFoundException.class));
             Map<io.raftlog.model.TopicPartition, Offset> found = new HashMap<>();
-            awaitUnless(committed, Set.of(GroupIdNotFoundException.class))
-                    .orElse(Map.of())
-                    .forEach((partition, offset) -> found.put(nameOf(partition), offset));
+            read.orElse(Map.of()).forEach((partition, offset) -> found.put(nameOf(partition), offset));
             boolean active = group.groupState()
                     .filter(state -> state != GroupState.EMPTY && state != GroupState.DEAD)
                     .isPresent();
             groups.add(new Group(
-                    group.groupId(), found, configs.getOrDefault(group.groupId(), Map.of()), active, isQueue(group)));
+                    group.groupId(),
+                    found,
+                    groupConfigs(configuring, isQueue(group)),
+                    active,
+                    isQueue(group),
+                    read.isPresent() || !isQueue(group)));
         }
         return groups;
+    }
+
+    private static ConfigResource groupResource(GroupListing group) {
+        return new ConfigResource(ConfigResource.Type.GROUP, group.groupId());
     }
 
     private static boolean isQueue(GroupListing group) {
@@ -343,7 +375,8 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
             }
         }
         ListConsumerGroupOffsetsResult ofGroups = admin.listConsumerGroupOffsets(groups);
-        ListShareGroupOffsetsResult ofQueues = admin.listShareGroupOffsets(queues);
+        ListShareGroupOffsetsResult ofQueues = admin.listShareGroupOffsets(
+                queues, new ListShareGroupOffsetsOptions().timeoutMs((int) OFFSETS_TIMEOUT.toMillis()));
         Map<String, KafkaFuture<Map<TopicPartition, Offset>>> offsets = new HashMap<>();
         groups.keySet()
                 .forEach(id -> offsets.put(
@@ -353,7 +386,14 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
                                 found -> new Offset(found.offset(), found.metadata()))));
         queues.keySet()
                 .forEach(id -> offsets.put(
-                        id, known(ofQueues.partitionsToOffsetInfo(id), found -> new Offset(found.startOffset(), ""))));
+                        id,
+                        known(
+                                ofQueues.partitionsToOffsetInfo(id),
+                                found -> new Offset(
+                                        found.startOffset(),
+                                        "",
+                                        Optional.empty(),
+                                        found.lag().orElse(-1L)))));
         return offsets;
     }
 
@@ -365,25 +405,57 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
                 .collect(Collectors.toMap(Map.Entry::getKey, each -> offset.apply(each.getValue()))));
     }
 
-    /** Empty for a source before Kafka 4.1, and for a user who may not list them. */
-    private Map<String, Map<String, String>> groupConfigs() throws InterruptedException {
-        Set<Class<? extends Exception>> unavailable =
-                Set.of(UnsupportedVersionException.class, AuthorizationException.class);
-        Collection<ConfigResource> groups = awaitUnless(
-                        admin.listConfigResources(Set.of(ConfigResource.Type.GROUP), new ListConfigResourcesOptions())
-                                .all(),
-                        unavailable)
-                .orElse(List.of());
-        Map<String, Map<String, String>> configs = new HashMap<>();
-        for (var group : admin.describeConfigs(groups).values().entrySet()) {
-            awaitUnless(group.getValue(), unavailable)
-                    .ifPresent(config -> configs.put(
-                            group.getKey().name(),
-                            config.entries().stream()
-                                    .filter(entry -> entry.source() == ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG)
-                                    .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value))));
+    /** The group's own settings, and those that a queue inherits and that differ from raftlog's defaults. Empty before Kafka 4.0. */
+    private Map<String, String> groupConfigs(KafkaFuture<Config> configuring, boolean isQueue)
+            throws InterruptedException {
+        Set<Class<? extends Exception>> absent =
+                isQueue ? Set.of(GroupIdNotFoundException.class) : Set.of(ApiException.class);
+        Map<String, String> configs = new TreeMap<>();
+        for (ConfigEntry entry :
+                awaitUnless(configuring, absent).map(Config::entries).orElse(List.of())) {
+            boolean isOwn = entry.source() == ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG;
+            boolean differs = isQueue
+                    && INHERITED_BY_QUEUES.contains(entry.name())
+                    && !String.valueOf(GROUP_DEFAULTS.get(entry.name())).equals(entry.value());
+            if (entry.value() != null && (isOwn || differs)) {
+                configs.put(entry.name(), entry.value());
+            }
         }
         return configs;
+    }
+
+    /** The addresses of the nodes' own protocol if this is a raftlog cluster; empty if it is not, or does not show its settings. */
+    public List<NodeAddress> raftlogAddresses() throws InterruptedException {
+        List<NodeAddress> addresses = new ArrayList<>();
+        for (Node node : await(admin.describeCluster().nodes())) {
+            var broker = new ConfigResource(ConfigResource.Type.BROKER, node.idString());
+            Optional<Config> config = awaitUnless(
+                            admin.describeConfigs(List.of(broker), new DescribeConfigsOptions().timeoutMs((int)
+                                                    OFFSETS_TIMEOUT.toMillis()))
+                                    .all(),
+                            Set.of(ApiException.class))
+                    .map(all -> all.get(broker));
+            if (config.isEmpty()) {
+                continue;
+            }
+            Function<String, Optional<NodeAddress>> address =
+                    key -> Optional.ofNullable(config.get().get(key))
+                            .map(ConfigEntry::value)
+                            .filter(value -> !value.isBlank())
+                            .map(NodeAddress::parse);
+            Optional<NodeAddress> listen = address.apply(ConfigKeys.LISTEN);
+            if (listen.isEmpty()) {
+                return List.of();
+            }
+            addresses.add(address.apply(ConfigKeys.ADVERTISED)
+                    .orElse(new NodeAddress(node.host(), listen.get().port())));
+        }
+        return addresses;
+    }
+
+    /** Whether the connections have neither TLS nor a login. */
+    public boolean isPlaintext() {
+        return settings.getOrDefault("security.protocol", "PLAINTEXT").equals("PLAINTEXT");
     }
 
     @Override

@@ -1,23 +1,30 @@
 package io.raftlog.tools.mirror;
 
+import com.google.common.collect.Sets;
+import com.google.common.hash.Hashing;
+import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.Security;
 import io.raftlog.model.Acl;
 import io.raftlog.model.Quota;
 import io.raftlog.model.QuotaEntity;
+import io.raftlog.tools.admin.output.Json;
 import io.raftlog.tools.mirror.AccessCopy.UserCopy;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the target exactly the ACLs and quotas of the source, and its users if it can export them. What concerns the mirror's own
- * user is left alone, so that the mirror cannot lock itself out.
+ * Gives the target the ACLs and quotas of the source, and its users if it can export them. It replaces and removes only what the source
+ * once had, which the {@link MirrorStore} remembers by hashes. So the target keeps its own users and their rules. What concerns the mirror's
+ * own user is left alone, so that the mirror cannot lock itself out.
  *
  * <p>Confined to one thread.
  */
@@ -36,6 +43,7 @@ public final class AccessSync {
      *
      * @param outdatedUsers the users to delete; those that have changed are among {@code newUsers} too
      * @param missingLogins the users that an operator must create
+     * @param kept what the target has of its own, in words
      */
     public record Changes(
             List<Acl> added,
@@ -43,7 +51,8 @@ public final class AccessSync {
             List<Quota> quotas,
             List<String> newUsers,
             List<String> outdatedUsers,
-            List<String> missingLogins) {
+            List<String> missingLogins,
+            List<String> kept) {
         /** One line for each change. */
         public List<String> lines() {
             return Stream.of(
@@ -63,11 +72,37 @@ public final class AccessSync {
         }
     }
 
+    /** The value in the {@link MirrorStore}. */
+    record Copied(Set<Long> hashes) {}
+
     private final Security security;
+    private final MirrorStore store;
+    private final String key;
     private @Nullable Access applied;
 
-    public AccessSync(Security security) {
-        this.security = security;
+    /** @param sourceId see {@link Source#id} */
+    public AccessSync(RaftlogClient client, String sourceId) {
+        this.security = client.admin().security();
+        this.store = new MirrorStore(client);
+        this.key = "access/" + sourceId + "/";
+    }
+
+    private Set<Long> readCopied() throws Exception {
+        List<Copied> all = store.read(key, Copied.class);
+        return all.isEmpty() ? Set.of() : all.get(all.size() - 1).hashes();
+    }
+
+    private static long hashOf(Object entry) {
+        return Hashing.sha256()
+                .hashString(entry instanceof UserCopy ? Json.line(entry) : entry.toString(), StandardCharsets.UTF_8)
+                .asLong();
+    }
+
+    private static Set<Long> hashesOf(AccessCopy access) {
+        return Stream.of(access.acls(), access.quotas(), access.users())
+                .flatMap(List::stream)
+                .map(AccessSync::hashOf)
+                .collect(Collectors.toSet());
     }
 
     private static Quota none(QuotaEntity entity) {
@@ -76,28 +111,43 @@ public final class AccessSync {
 
     /** Compares the target with the source, and changes nothing. */
     public Changes changes(Access source) throws Exception {
-        String own = Workers.await(security.whoAmI()).principal();
+        Set<Long> copied = Sets.union(readCopied(), hashesOf(source.copy()));
+        Predicate<Object> isOwn = entry -> !copied.contains(hashOf(entry));
+        String self = Workers.await(security.whoAmI()).principal();
         List<Acl> acls = source.hasAcls() ? Workers.await(security.listAcls()) : List.of();
         Map<QuotaEntity, Quota> quotas = new TreeMap<>();
         List<Quota> existing = Workers.await(security.listQuotas());
         existing.forEach(quota -> quotas.put(quota.entity(), none(quota.entity())));
         source.copy().quotas().forEach(quota -> quotas.put(quota.entity(), quota));
         quotas.values().removeAll(Set.copyOf(existing));
-        quotas.keySet().removeIf(entity -> own.equals(Acl.USER_PREFIX + entity.user()));
+        existing.stream().filter(isOwn).forEach(quota -> quotas.remove(quota.entity()));
+        quotas.keySet().removeIf(entity -> self.equals(Acl.USER_PREFIX + entity.user()));
         List<UserCopy> users = source.hasUsers() ? AccessCopy.of(security).users() : List.of();
+        List<String> ownUsers = namesOf(users.stream().filter(isOwn), self);
         Set<String> logins = new TreeSet<>(source.logins());
         Workers.await(security.listUsers()).forEach(user -> logins.remove(user.name()));
         return new Changes(
                 without(source.copy().acls(), acls)
-                        .filter(acl -> !acl.principal().equals(own) || !acl.denies())
+                        .filter(acl -> !acl.principal().equals(self) || !acl.denies())
                         .toList(),
                 without(acls, source.copy().acls())
-                        .filter(acl -> !acl.principal().equals(own))
+                        .filter(acl -> !acl.principal().equals(self) && !isOwn.test(acl))
                         .toList(),
                 List.copyOf(quotas.values()),
-                namesOf(without(source.copy().users(), users), own),
-                namesOf(without(users, source.copy().users()), own),
-                source.hasUsers() ? List.of() : List.copyOf(logins));
+                namesOf(without(source.copy().users(), users).filter(user -> !ownUsers.contains(user.name())), self),
+                namesOf(without(users, source.copy().users()).filter(isOwn.negate()), self),
+                source.hasUsers() ? List.of() : List.copyOf(logins),
+                Stream.of(
+                                ownUsers.stream().map(user -> "the user " + user),
+                                acls.stream()
+                                        .filter(isOwn)
+                                        .map(Acl::principal)
+                                        .filter(principal -> !principal.equals(self))
+                                        .distinct()
+                                        .map(principal -> "ACLs of " + principal),
+                                existing.stream().filter(isOwn).map(quota -> "the quota of " + quota.entity()))
+                        .flatMap(lines -> lines)
+                        .toList());
     }
 
     private static <T> Stream<T> without(List<T> all, List<T> others) {
@@ -122,6 +172,12 @@ public final class AccessSync {
         }
         var own = new Refusals();
         Changes changes = changes(source);
+        Set<Long> before = readCopied();
+        Set<Long> now = hashesOf(source.copy());
+        if (mode == ChangeMode.APPLY && !before.containsAll(now)) {
+            // What is copied without being remembered would never be revoked.
+            store.write(key, new Copied(Set.copyOf(Sets.union(before, now))));
+        }
         for (String user : changes.outdatedUsers()) {
             own.run("user " + user, () -> Workers.await(security.deleteUser(user, mode)));
         }
@@ -133,6 +189,9 @@ public final class AccessSync {
                 changes.quotas(),
                 quota -> "the quota of " + quota.entity(),
                 quota -> security.setQuota(quota, mode).thenApply(done -> true));
+        if (own.isEmpty() && mode == ChangeMode.APPLY && !now.containsAll(before)) {
+            store.write(key, new Copied(now));
+        }
         applied = own.isEmpty() && mode == ChangeMode.APPLY ? source : null;
         refusals.addAll(own);
     }

@@ -40,7 +40,7 @@ public final class BatchRewriter {
         return rewrite(List.of(batch), offset);
     }
 
-    /** Merges runs of tiny batches, because a node's cost is by the batch. Other spans are returned as they are. */
+    /** Merges runs of tiny batches, because a node's cost is by the batch. A marker ends a run, so it is of one transaction at most. Other spans are returned as they are. */
     static List<Span> merged(List<Span> spans) {
         List<Span> merged = new ArrayList<>();
         for (int from = 0; from < spans.size(); ) {
@@ -71,6 +71,7 @@ public final class BatchRewriter {
                 && (last == null
                         || (last.nextOffset() == batch.baseOffset()
                                 && last.compression() == batch.compression()
+                                && last.transactionTag() == batch.transactionTag()
                                 && last.logAppendTime() == batch.logAppendTime()))
                 && RecordBatchValidator.validateCopy(batch.buffer()).refusal().isEmpty();
     }
@@ -85,7 +86,12 @@ public final class BatchRewriter {
                 }
             }
         }
-        return rewriter.finish();
+        long tag = batches.get(0).transactionTag();
+        return rewriter.finish().stream()
+                .map(span -> tag >= 0 && span instanceof Span.Records records
+                        ? new Span.Records(records.batch().withTransactionTag(tag))
+                        : span)
+                .toList();
     }
 
     /**

@@ -11,19 +11,15 @@ import io.raftlog.client.admin.Topic;
 import io.raftlog.common.Futures;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.record.RecordHeader;
 import io.raftlog.tools.admin.Units;
-import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.topic.MirrorStatus;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -99,7 +95,6 @@ public final class Comparison {
     private static final int MAX_KEYS = 150_000;
 
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
-    private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
 
     private final RaftlogClient client;
     private final Copies copies;
@@ -123,7 +118,7 @@ public final class Comparison {
     }
 
     /** @param overrides the settings that the mirror was told to change */
-    public Result run(Set<String> names, Map<String, String> overrides, Refusals refusals) throws Exception {
+    public Result run(TopicSelection names, Map<String, String> overrides, Refusals refusals) throws Exception {
         List<Source.Group> groups = source.groups(refusals);
         List<Source.Topic> topics = source.topics(names, refusals);
         Map<String, Topic> onTarget =
@@ -163,10 +158,17 @@ public final class Comparison {
                 })
                 .toList());
         List<Source.Group> relevant = groups.stream()
-                .filter(group ->
-                        !Collections.disjoint(compared.keySet(), group.offsets().keySet()))
+                .filter(group -> !group.complete()
+                        || !Collections.disjoint(
+                                compared.keySet(), group.offsets().keySet()))
                 .toList();
         compareGroups(relevant, compared);
+        differences.addAll(GroupSync.differentSettings(copies, relevant));
+        relevant.stream()
+                .filter(group -> !group.complete())
+                .forEach(group -> differences.add(GroupSync.label(group.id())
+                        + " could not be compared, because the source does not give all its offsets"));
+        notes.addAll(GroupSync.repeatedJobs(relevant, ranges));
         return new Result(
                 topics.size(),
                 compared.size(),
@@ -299,8 +301,8 @@ public final class Comparison {
         Optional<String> run(TopicPartition partition, long from, long to) {
             try (Reader sourceReader = sourceReaders.open(partition, from);
                     Reader targetReader = openTarget(partition, from)) {
-                var left = new Cursor(partition, sourceReader, to);
-                var right = new Cursor(partition, targetReader, to);
+                var left = new RowCursor(partition, sourceReader, to, clock);
+                var right = new RowCursor(partition, targetReader, to, clock);
                 while (!isFull() && Math.min(left.offset(), right.offset()) < to) {
                     long offset = Math.min(left.offset(), right.offset());
                     Row ofSource = left.take(offset);
@@ -345,39 +347,6 @@ public final class Comparison {
                         : !Objects.equals(ofSource.value(), ofTarget.value())
                                 ? "values"
                                 : ofSource.timestamp() != ofTarget.timestamp() ? "timestamps" : "headers");
-    }
-
-    /** The records of a reader below an offset. */
-    private final class Cursor {
-        private final TopicPartition partition;
-        private final Reader reader;
-        private final long end;
-        private final Deque<Row> rows = new ArrayDeque<>();
-
-        Cursor(TopicPartition partition, Reader reader, long end) {
-            this.partition = partition;
-            this.reader = reader;
-            this.end = end;
-        }
-
-        /** The offset of the next record; at least the end if there is none. */
-        long offset() {
-            long advancedNanos = clock.nanoTime();
-            while (rows.isEmpty() && reader.position() < end) {
-                long position = reader.position();
-                rows.addAll(reader.poll());
-                advancedNanos = reader.position() > position ? clock.nanoTime() : advancedNanos;
-                if (clock.nanoTime() - advancedNanos > READ_TIMEOUT.toNanos()) {
-                    throw CommandFailure.of(ErrorCode.TIMED_OUT, partition + " cannot be read at offset " + position);
-                }
-            }
-            return rows.isEmpty() ? end : rows.element().offset();
-        }
-
-        @Nullable
-        Row take(long offset) {
-            return offset() == offset ? rows.remove() : null;
-        }
     }
 
     private Reader openTarget(TopicPartition partition, long offset) {

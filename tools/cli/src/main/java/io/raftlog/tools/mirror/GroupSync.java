@@ -1,14 +1,19 @@
 package io.raftlog.tools.mirror;
 
+import com.google.common.collect.Sets;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.admin.GroupListing;
+import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.Futures;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
+import io.raftlog.tools.admin.Units;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to one thread.
  */
-final class GroupSync {
+public final class GroupSync {
     /** The group coordinator writes each commit as a single batch. */
     private static final int MAX_COMMIT_BYTES = 256 << 10;
 
@@ -35,6 +40,7 @@ final class GroupSync {
     private static final int OFFSET_BYTES = 100 + Names.MAX_LENGTH;
 
     private static final int MAX_IN_FLIGHT = 64;
+    private static final int MAX_IMPORTS_IN_FLIGHT = 4;
 
     private final RaftlogClient client;
     private final Copies copies;
@@ -42,6 +48,12 @@ final class GroupSync {
 
     /** The source's offsets when each group was last compared with the target. */
     private final Map<String, Map<PartitionId, CommittedOffset>> synced = new HashMap<>();
+
+    /** The states of the queues that were last imported, by queue. */
+    private final Map<String, Map<PartitionId, ByteBuffer>> imported = new HashMap<>();
+
+    /** The source's settings of each group when they were last compared with the target's. */
+    private final Map<String, Map<String, String>> configured = new HashMap<>();
 
     /** @param isLive whether consumers can come from the source; if not, a group with members is refused */
     GroupSync(RaftlogClient client, boolean isLive) {
@@ -52,13 +64,18 @@ final class GroupSync {
 
     /**
      * @param offsets by group; the target must have all records that the groups have read and written
-     * @param queues the groups that are queues
+     * @param queues the groups that are queues, with their {@linkplain Source.Offset#jobs states} where the source has them
      */
-    void commit(Map<String, Map<PartitionId, CommittedOffset>> offsets, Set<String> queues, Refusals refusals)
+    void commit(
+            Map<String, Map<PartitionId, CommittedOffset>> offsets,
+            Map<String, Map<PartitionId, ByteBuffer>> queues,
+            Refusals refusals)
             throws Exception {
         synced.keySet().retainAll(offsets.keySet());
+        imported.keySet().retainAll(offsets.keySet());
         Set<String> changed = new TreeSet<>(offsets.keySet());
-        changed.removeIf(group -> offsets.getOrDefault(group, Map.of()).equals(synced.getOrDefault(group, Map.of())));
+        changed.removeIf(group -> offsets.getOrDefault(group, Map.of()).equals(synced.getOrDefault(group, Map.of()))
+                && queues.getOrDefault(group, Map.of()).equals(imported.getOrDefault(group, Map.of())));
         if (changed.isEmpty()) {
             return;
         }
@@ -70,11 +87,97 @@ final class GroupSync {
         refusals.attemptAll(List.copyOf(changed), GroupSync::label, group -> {
                     Map<PartitionId, CommittedOffset> now = offsets.getOrDefault(group, Map.of());
 
+                    Map<PartitionId, ByteBuffer> states = queues.getOrDefault(group, Map.of());
                     return committed(copies, group)
-                            .thenCompose(onTarget -> commit(copies, group, queues.contains(group), due(now, onTarget)))
+                            .thenCompose(onTarget -> {
+                                List<CommittedOffset> due = due(now, onTarget, states.keySet());
+                                return commit(copies, group, queues.containsKey(group), due)
+                                        .thenCompose(done -> importQueue(group, states, due, now));
+                            })
                             .thenApply(done -> now);
                 })
-                .forEach(synced::put);
+                .forEach((group, now) -> {
+                    synced.put(group, now);
+                    imported.put(group, queues.getOrDefault(group, Map.of()));
+                });
+    }
+
+    /** @param reset the offsets that were just committed, which has cleared the state of their partitions */
+    private CompletableFuture<?> importQueue(
+            String queue,
+            Map<PartitionId, ByteBuffer> states,
+            List<CommittedOffset> reset,
+            Map<PartitionId, CommittedOffset> offsets) {
+        Set<PartitionId> cleared =
+                reset.stream().map(CommittedOffset::partition).collect(Collectors.toSet());
+        Map<PartitionId, ByteBuffer> before = imported.getOrDefault(queue, Map.of());
+        return Futures.inBatches(
+                states.entrySet().stream()
+                        .filter(state -> cleared.contains(state.getKey())
+                                || !state.getValue().equals(before.get(state.getKey())))
+                        .toList(),
+                MAX_IMPORTS_IN_FLIGHT,
+                state -> copies.importQueue(queue, state.getKey(), state.getValue())
+                        // A target that is being upgraded follows the start offsets alone.
+                        .exceptionallyCompose(failure -> isUnsupported(failure)
+                                ? copies.commitQueue(
+                                        queue, List.of(Objects.requireNonNull(offsets.get(state.getKey()))))
+                                : CompletableFuture.failedFuture(failure))
+                        .thenApply(done -> true));
+    }
+
+    /** Whether a request has failed because the cluster is older than it. */
+    public static boolean isUnsupported(Throwable failure) {
+        return Futures.cause(failure) instanceof RaftlogException refused
+                && (refused.code() == ErrorCode.LEVEL_TOO_LOW || refused.code() == ErrorCode.INVALID_REQUEST);
+    }
+
+    /** Returns a line for each queue whose finished or dead records are not copied, so that they would run again on the target. */
+    public static List<String> repeatedJobs(List<Source.Group> groups, Map<TopicPartition, Source.Range> ranges) {
+        List<String> lines = new ArrayList<>();
+        for (Source.Group queue : groups.stream().filter(Source.Group::queue).toList()) {
+            long repeated = 0;
+            boolean isKnown = true;
+            for (Map.Entry<TopicPartition, Source.Offset> each : queue.offsets().entrySet()) {
+                Source.Range range = ranges.get(each.getKey());
+                Source.Offset offset = each.getValue();
+                if (range != null && offset.jobs().isEmpty()) {
+                    repeated += Math.max(
+                            0,
+                            range.end() - Math.max(range.start(), offset.offset()) - Math.max(0, offset.unfinished()));
+                    isKnown &= offset.unfinished() >= 0;
+                }
+            }
+            if (repeated > 0) {
+                lines.add("queue \"" + Names.printable(queue.id()) + "\" starts at its oldest unfinished jobs, so "
+                        + (isKnown ? "" : "up to ") + Units.count(repeated) + " finished ones behind those run again");
+            }
+        }
+        return lines;
+    }
+
+    /** Returns a line for each setting that a group has on the source, and not on the target. */
+    public static List<String> differentSettings(Copies copies, List<Source.Group> groups) throws Exception {
+        if (groups.stream().allMatch(group -> group.configs().isEmpty() && !group.queue())) {
+            return List.of();
+        }
+        Map<String, Map<String, String>> onTarget = Workers.await(copies.groupConfigs());
+        List<String> lines = new ArrayList<>();
+        for (Source.Group group : groups) {
+            Map<String, String> actual = onTarget.getOrDefault(group.id(), Map.of());
+            for (String key : new TreeSet<>(Sets.union(group.configs().keySet(), actual.keySet()))) {
+                String wanted = group.configs().getOrDefault(key, "the default");
+                if (!wanted.equals(actual.getOrDefault(key, "the default"))) {
+                    ShellCommand change = ShellCommand.of("group config", group.id());
+                    lines.add(label(group.id()) + " has " + key + " " + wanted + " on the source, and "
+                            + actual.getOrDefault(key, "the default") + " on the target:  "
+                            + (group.configs().containsKey(key)
+                                    ? change.with("--set", key, wanted)
+                                    : change.with("--unset", key)));
+                }
+            }
+        }
+        return lines;
     }
 
     /** Returns a line for each group that is elsewhere on the target, although it was just committed. */
@@ -116,19 +219,23 @@ final class GroupSync {
         return committed == null ? -1 : committed.offset();
     }
 
-    private static String label(String group) {
+    static String label(String group) {
         return "group \"" + Names.printable(group) + "\"";
     }
 
+    /** @param withState the partitions of a queue whose state is imported. A commit would clear it, so they get one only to become a copy */
     private static List<CommittedOffset> due(
-            Map<PartitionId, CommittedOffset> source, Map<PartitionId, CommittedOffset> target) {
+            Map<PartitionId, CommittedOffset> source,
+            Map<PartitionId, CommittedOffset> target,
+            Set<PartitionId> withState) {
 
         return source.values().stream()
                 .filter(offset -> {
                     CommittedOffset current = target.get(offset.partition());
                     return current == null
-                            || offset.offset() > current.offset()
-                            || (current.copied() && !offset.equals(current));
+                            || (current.copied()
+                                    ? !offset.equals(current) && !withState.contains(offset.partition())
+                                    : offset.offset() > current.offset());
                 })
                 .toList();
     }
@@ -153,19 +260,32 @@ final class GroupSync {
                         .thenCompose(done -> commit(copies, group, queue, rest));
     }
 
-    /** Copies the settings of groups. A group that has some on the target keeps them, because an operator may have set them. */
+    /**
+     * Copies the settings of groups, and their later changes. A value that the target has, and that this mirror has not copied, stays,
+     * because an operator may have set it.
+     */
     void configure(List<Source.Group> groups, Refusals refusals) throws Exception {
-        List<Source.Group> configured =
-                groups.stream().filter(group -> !group.configs().isEmpty()).toList();
-        if (!configured.isEmpty()) {
-            Set<String> existing = Workers.await(copies.groupConfigs()).keySet();
-            refusals.attemptAll(
-                    configured.stream()
-                            .filter(group -> !existing.contains(group.id()))
-                            .toList(),
-                    group -> "settings of " + label(group.id()),
-                    group -> copies.alterGroupConfigs(group.id(), group.configs(), Set.of())
-                            .thenApply(done -> true));
+        List<Source.Group> changed = groups.stream()
+                .filter(group -> !group.configs().equals(configured.getOrDefault(group.id(), Map.of())))
+                .toList();
+        if (changed.isEmpty()) {
+            return;
         }
+        Map<String, Map<String, String>> onTarget = Workers.await(copies.groupConfigs());
+        refusals.attemptAll(changed, group -> "settings of " + label(group.id()), group -> {
+                    Map<String, String> before = configured.getOrDefault(group.id(), Map.of());
+                    Map<String, String> actual = onTarget.getOrDefault(group.id(), Map.of());
+                    Map<String, String> set = new HashMap<>(group.configs());
+                    set.entrySet()
+                            .removeIf(each -> actual.containsKey(each.getKey())
+                                    && !Objects.equals(actual.get(each.getKey()), before.get(each.getKey())));
+                    Set<String> unset = Set.copyOf(
+                            Sets.difference(before.keySet(), group.configs().keySet()));
+                    return set.isEmpty() && unset.isEmpty()
+                            ? CompletableFuture.completedFuture(true)
+                            : copies.alterGroupConfigs(group.id(), set, unset).thenApply(done -> true);
+                })
+                .keySet()
+                .forEach(group -> configured.put(group.id(), group.configs()));
     }
 }

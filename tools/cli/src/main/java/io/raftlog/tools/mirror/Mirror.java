@@ -9,9 +9,11 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.ShellCommand;
+import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.topic.MirrorStatus;
 import io.raftlog.tools.mirror.TopicPlan.Action;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -22,9 +24,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * sides. All state is on the target, so a mirror may be killed at any time, and two may run at once.
  *
  * <p>Each round reads the offsets of the source's groups, and then its end offsets. The groups' offsets are committed once the
- * copy has reached these ends, so no group is ahead of its input or its output.
+ * copy has reached these ends, so no group is ahead of its input or its output. A partition in trouble holds back only the offsets in it.
+ * The groups that commit in transactions follow {@link Moments} instead, if the source has those.
  *
  * <p>Confined to one thread. Records are copied on another one.
  */
@@ -41,7 +46,7 @@ public final class Mirror implements AutoCloseable {
     /** What happens to a topic that exists on the target, and is no mirror. */
     public enum Existing {
         REFUSE,
-        /** It becomes a mirror. Only the first round does that, so that a later promotion lasts. */
+        /** The plan leaves it to an {@link Adoption}. The rounds refuse it, so that a later promotion lasts. */
         ADOPT,
         /** It is left as it is, and must have the source's records. */
         CHECK
@@ -50,7 +55,7 @@ public final class Mirror implements AutoCloseable {
     /**
      * The options of a mirror.
      *
-     * @param topics the names of the topics on the source; empty for all
+     * @param topics by their names on the source
      * @param renames maps a topic's name on the source to its name on the target
      * @param replicas the replication factor of new topics; 0 for the one that the source suggests
      * @param configs settings that override those of every topic
@@ -60,7 +65,7 @@ public final class Mirror implements AutoCloseable {
      * @param keepSettings whether mirrored topics keep their settings, which another mirror may have overridden
      */
     public record Options(
-            Set<String> topics,
+            TopicSelection topics,
             Map<String, String> renames,
             int replicas,
             Map<String, String> configs,
@@ -70,11 +75,7 @@ public final class Mirror implements AutoCloseable {
             boolean skipInvalidBatches,
             boolean keepSettings) {
         public static final Options DEFAULT =
-                new Options(Set.of(), Map.of(), 0, Map.of(), Existing.REFUSE, 0, false, false, false);
-
-        boolean includes(String topic) {
-            return topics.isEmpty() || topics.contains(topic);
-        }
+                new Options(TopicSelection.ALL, Map.of(), 0, Map.of(), Existing.REFUSE, 0, false, false, false);
     }
 
     /** Receives what a mirror does. Called by two threads. */
@@ -94,8 +95,9 @@ public final class Mirror implements AutoCloseable {
      * @param remaining the offsets that the running partitions lack
      * @param copied the sum of the offsets that they have, whose growth is the rate
      * @param failing whether the last round has failed, so that the source may have more
+     * @param delay what is missing besides records; empty if nothing is
      */
-    public record Progress(int partitions, int stopped, long remaining, long copied, boolean failing) {}
+    public record Progress(int partitions, int stopped, long remaining, long copied, boolean failing, String delay) {}
 
     /**
      * What a mirror would do.
@@ -134,6 +136,9 @@ public final class Mirror implements AutoCloseable {
 
     private static final int MAX_NAMES = 5;
 
+    /** Older offsets of groups are reported as a delay. */
+    private static final Duration MAX_OFFSETS_AGE = Duration.ofSeconds(20);
+
     private final RaftlogClient client;
     private final Source source;
     private final Options options;
@@ -141,6 +146,10 @@ public final class Mirror implements AutoCloseable {
     private final MirrorClock clock;
     private final TopicSync topicSync;
     private final GroupSync groupSync;
+    /** Commits the offsets of moments. */
+    private final GroupSync momentSync;
+
+    private final Moments moments;
     private final Copier copier;
     private final PartitionMirror.Context context;
 
@@ -154,7 +163,13 @@ public final class Mirror implements AutoCloseable {
     private Set<String> warned = Set.of();
 
     private Set<String> warnings = new HashSet<>();
-    private Existing existing;
+    /** The time of the last checkpoint whose groups were committed, or else of the start. */
+    private long offsetsMs;
+
+    private boolean hasOffsets;
+
+    /** The partitions that had no leader on the source in the last round. */
+    private List<TopicPartition> leaderless = List.of();
 
     /** Whether a topic was promoted, so that the target has a life of its own. */
     private boolean isInUse;
@@ -179,7 +194,9 @@ public final class Mirror implements AutoCloseable {
         this.options = options;
         this.listener = listener;
         this.clock = clock;
-        this.existing = options.existing();
+        this.offsetsMs = clock.millis();
+        this.moments = new Moments(source, client, options.topics(), clock);
+        this.momentSync = new GroupSync(client, source.isLive());
         this.topicSync = new TopicSync(client, source.id(), options);
         this.groupSync = new GroupSync(client, source.isLive());
         this.copier = new Copier(source.fetcher(), clock, options.bytesPerSecond());
@@ -204,7 +221,7 @@ public final class Mirror implements AutoCloseable {
         List<Source.Group> groups = source.groups(refusals);
         var unread = new Refusals();
         TopicSync.Plans plans = topicSync.plan(
-                source.topics(options.topics(), unread), unread.isEmpty(), existing, reports(), refusals);
+                source.topics(options.topics(), unread), unread.isEmpty(), options.existing(), reports(), refusals);
         refusals.addAll(unread);
         Map<String, List<String>> topicsByNote = new TreeMap<>();
         for (TopicPlan plan : plans.topics()) {
@@ -284,21 +301,31 @@ public final class Mirror implements AutoCloseable {
     }
 
     private void round(Task task, Refusals refusals) throws Exception {
+        moments.load();
         Checkpoint latest = observe(refusals);
+        leaderless = unavailable(latest);
+        moments.take(latest);
         long deadline = clock.nanoTime() + SYNC_TIMEOUT.toNanos();
-        while (!hasReached(latest) && deadline - clock.nanoTime() > 0) {
+        while (!hasReached(latest, MirroredPartition::isInTrouble) && deadline - clock.nanoTime() > 0) {
             clock.sleep(POLL_INTERVAL);
         }
         partitions.values().forEach(MirroredPartition::advance);
-        if (hasReached(latest)) {
+        if (hasReached(latest, MirroredPartition::isInTrouble)) {
             commitGroups(latest, refusals);
             pending = null;
-        } else if (pending == null || hasReached(pending)) {
+        } else if (pending == null || hasReached(pending, MirroredPartition::isInTrouble)) {
             if (pending != null) {
                 commitGroups(pending, refusals);
             }
-            pending = unavailable(latest).isEmpty() ? latest : null;
+            pending = latest;
         }
+        Optional<Map<String, Map<PartitionId, CommittedOffset>>> ofMoment = refusals.attempt(
+                        "the consistent moment", () -> moments.storeIfReached(partitions))
+                .flatMap(stored -> stored);
+        if (ofMoment.isPresent()) {
+            momentSync.commit(ofMoment.get(), Map.of(), refusals);
+        }
+        moments.limitCompaction(partitions.values(), refusals);
         if (!partitions.isEmpty() && !isInUse) {
             task.run(refusals);
         }
@@ -311,15 +338,20 @@ public final class Mirror implements AutoCloseable {
         var unread = new Refusals();
         List<Source.Topic> topics = source.topics(options.topics(), unread);
         refusals.addAll(unread);
+        groups.stream()
+                .filter(group -> !group.complete())
+                .forEach(group ->
+                        warn(GroupSync.label(group.id()) + " is delayed: the source does not give all its offsets"));
         partitions.values().forEach(MirroredPartition::beforeRange);
         long timeMs = clock.millis();
         Map<TopicPartition, Source.Range> ranges = source.ranges(partitionsOf(topics));
         // The target is read last. If a topic is still a mirror then, these offsets are from before its promotion.
         Map<PartitionId, MirrorReport> reports = reports();
+        Existing existing = options.existing() == Existing.ADOPT ? Existing.REFUSE : options.existing();
         TopicSync.Plans plans = topicSync.plan(topics, unread.isEmpty(), existing, reports, refusals);
         List<TopicPlan> applied = topicSync.apply(plans.topics(), refusals);
         isInUse |= plans.anyPromoted();
-        existing = existing == Existing.ADOPT ? Existing.REFUSE : existing;
+
         var checkpoint = new Checkpoint(timeMs, groups, ranges, applied);
         track(checkpoint, reports);
         trackOrphans(plans.orphans(), reports);
@@ -347,7 +379,14 @@ public final class Mirror implements AutoCloseable {
                         known.observe(plan, range, checkpoint.timeMs());
                     } else if (range != null) {
                         var added = new MirroredPartition(
-                                context, plan, number, range, checkpoint.timeMs(), report, source.isLive());
+                                context,
+                                plan,
+                                number,
+                                range,
+                                checkpoint.timeMs(),
+                                report,
+                                source.isLive(),
+                                moments::trimLimit);
                         partitions.put(name, added);
                         copier.add(name, added.mirror());
                     } else if (known != null) {
@@ -396,15 +435,12 @@ public final class Mirror implements AutoCloseable {
                 .toList();
     }
 
-    /** Whether all running partitions have reached their end offsets in a checkpoint. */
-    private boolean hasReached(Checkpoint checkpoint) {
-        return unavailable(checkpoint).isEmpty()
-                && checkpoint.ranges().entrySet().stream().allMatch(range -> {
-                    MirroredPartition partition = partitions.get(range.getKey());
-                    return partition == null
-                            || partition.isStopped()
-                            || partition.hasCopied(range.getValue().end());
-                });
+    /** Whether all partitions have reached their end offsets in a checkpoint, except those that are left out. */
+    private boolean hasReached(Checkpoint checkpoint, Predicate<MirroredPartition> isLeftOut) {
+        return checkpoint.ranges().entrySet().stream().allMatch(range -> {
+            MirroredPartition partition = partitions.get(range.getKey());
+            return partition == null || partition.hasCopied(range.getValue().end()) || isLeftOut.test(partition);
+        });
     }
 
     /** The offsets that the groups should have on the target. */
@@ -413,10 +449,13 @@ public final class Mirror implements AutoCloseable {
         for (Source.Group group : checkpoint.groups()) {
             group.offsets().forEach((name, offset) -> {
                 MirroredPartition partition = partitions.get(name);
+                Source.Range range = checkpoint.ranges().get(name);
+                // A queue's state may be about any record of the partition.
                 if (partition != null
-                        && checkpoint.ranges().containsKey(name)
                         && partition.existedAt(checkpoint.timeMs())
-                        && (!partition.isStopped() || partition.hasCopied(offset.offset()))) {
+                        && !moments.covers(group.id())
+                        && ((range != null && partition.hasCopied(range.end()))
+                                || (offset.jobs().isEmpty() && partition.hasCopied(offset.offset())))) {
                     offsets.computeIfAbsent(group.id(), id -> new HashMap<>())
                             .put(
                                     partition.id(),
@@ -429,24 +468,61 @@ public final class Mirror implements AutoCloseable {
 
     private void commitGroups(Checkpoint checkpoint, Refusals refusals) throws Exception {
         Map<String, Map<PartitionId, CommittedOffset>> offsets = offsetsOf(checkpoint);
-        groupSync.commit(
-                offsets,
-                checkpoint.groups().stream()
-                        .filter(Source.Group::queue)
-                        .map(Source.Group::id)
-                        .collect(Collectors.toSet()),
-                refusals);
+        Map<String, Map<PartitionId, ByteBuffer>> queues = new HashMap<>();
+        for (Source.Group queue :
+                checkpoint.groups().stream().filter(Source.Group::queue).toList()) {
+            Map<PartitionId, ByteBuffer> states = new HashMap<>();
+            queue.offsets()
+                    .forEach((name, offset) -> Optional.ofNullable(partitions.get(name))
+                            .map(MirroredPartition::id)
+                            .filter(offsets.getOrDefault(queue.id(), Map.of())::containsKey)
+                            .ifPresent(id -> offset.jobs().ifPresent(state -> states.put(id, state))));
+            queues.put(queue.id(), states);
+        }
+        // The settings come first, because they decide what a queue delivers.
         groupSync.configure(
                 checkpoint.groups().stream()
-                        .filter(group -> options.topics().isEmpty() || offsets.containsKey(group.id()))
+                        .filter(group -> options.topics().included().isEmpty()
+                                || group.offsets().keySet().stream().anyMatch(partitions::containsKey))
                         .toList(),
                 refusals);
+        var refused = new Refusals();
+        groupSync.commit(offsets, queues, refused);
+        refusals.addAll(refused);
+        if (refused.isEmpty()) {
+            offsetsMs = checkpoint.timeMs();
+            hasOffsets = true;
+        }
+    }
+
+    private Optional<MirroredPartition.Delay> delayOf(MirroredPartition partition) {
+        OptionalLong momentMs = moments.staleSince(partition);
+        if (momentMs.isPresent()) {
+            return Optional.of(new MirroredPartition.Delay("the last consistent moment is", momentMs.getAsLong()));
+        }
+        return clock.millis() - offsetsMs > MAX_OFFSETS_AGE.toMillis()
+                ? Optional.of(new MirroredPartition.Delay("the offsets of groups are", offsetsMs))
+                : Optional.empty();
+    }
+
+    private String delay() {
+        if (!leaderless.isEmpty()) {
+            return "no leader on the source for " + names(leaderless);
+        }
+        return partitions.values().stream()
+                .flatMap(partition -> delayOf(partition).stream())
+                .findFirst()
+                .map(delay -> delay.what() + " " + Units.duration(Duration.ofMillis(clock.millis() - delay.sinceMs()))
+                        + " old")
+                .orElse(hasOffsets ? "" : "the offsets of groups are not copied yet");
     }
 
     /** Commits a {@link MirrorReport} for each partition. {@code failure} is why the round has failed, if it has. */
     void report(String failure) throws Exception {
         Map<PartitionId, MirrorReport> reports = new HashMap<>(orphans);
-        partitions.values().forEach(partition -> reports.put(partition.id(), partition.report(failure)));
+        partitions
+                .values()
+                .forEach(partition -> reports.put(partition.id(), partition.report(failure, delayOf(partition))));
         Workers.await(GroupSync.commit(
                 client.admin().copies(),
                 MirrorReport.GROUP,
@@ -462,7 +538,7 @@ public final class Mirror implements AutoCloseable {
     private Progress progress(boolean failing) {
         List<MirrorReport> running = partitions.values().stream()
                 .filter(partition -> !partition.isStopped())
-                .map(partition -> partition.report(""))
+                .map(partition -> partition.report("", Optional.empty()))
                 .toList();
         int all = partitions.size() + orphans.size();
         return new Progress(
@@ -472,7 +548,8 @@ public final class Mirror implements AutoCloseable {
                         .mapToLong(report -> report.sourceEnd() - report.copied())
                         .sum(),
                 running.stream().mapToLong(MirrorReport::copied).sum(),
-                failing);
+                failing,
+                delay());
     }
 
     /**
@@ -490,10 +567,21 @@ public final class Mirror implements AutoCloseable {
             throw CommandFailure.of(
                     ErrorCode.UNREACHABLE, "the source has no leader for " + names(unavailable(checkpoint)));
         }
+        List<String> incomplete = checkpoint.groups().stream()
+                .filter(group -> !group.complete())
+                .map(group -> GroupSync.label(group.id()))
+                .toList();
+        if (!incomplete.isEmpty()) {
+            throw CommandFailure.of(
+                    ErrorCode.UNREACHABLE,
+                    "the source does not give all offsets of " + names(incomplete),
+                    "run this again");
+        }
         long observedNanos = clock.nanoTime();
         long advancedNanos = observedNanos;
         Progress last = progress(false);
-        while (!hasReached(checkpoint) && clock.nanoTime() - advancedNanos < STALL_TIMEOUT.toNanos()) {
+        while (!hasReached(checkpoint, MirroredPartition::isStopped)
+                && clock.nanoTime() - advancedNanos < STALL_TIMEOUT.toNanos()) {
             clock.sleep(POLL_INTERVAL);
             if (clock.nanoTime() - observedNanos > ROUND_INTERVAL.toNanos()) {
                 // Only a further round notices that the source has deleted or lost records.
@@ -505,7 +593,7 @@ public final class Mirror implements AutoCloseable {
             }
         }
         partitions.values().forEach(MirroredPartition::advance);
-        if (!hasReached(checkpoint)) {
+        if (!hasReached(checkpoint, MirroredPartition::isStopped)) {
             refusals.add("the offsets of groups: the copy has stalled", "");
         } else {
             commitGroups(checkpoint, refusals);
@@ -520,7 +608,7 @@ public final class Mirror implements AutoCloseable {
                     .flatMap(name -> problemOf(name, checkpoint).stream())
                     .toList();
             problems.forEach(problem -> refusals.add(problem, ""));
-            if (problems.isEmpty() && hasReached(checkpoint)) {
+            if (problems.isEmpty() && hasReached(checkpoint, MirroredPartition::isStopped)) {
                 complete.add(plan);
             }
         }
@@ -533,7 +621,7 @@ public final class Mirror implements AutoCloseable {
         if (partition == null || range == null) {
             return Optional.of(name + " is not copied");
         }
-        String problem = partition.report("").problem();
+        String problem = partition.report("", Optional.empty()).problem();
         if (!partition.isStopped() && partition.hasCopied(range.end()) && partition.end() == range.end()) {
             return Optional.empty();
         }

@@ -3,8 +3,11 @@ package io.raftlog.tools.mirror;
 import io.raftlog.model.MirrorReport;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.tools.admin.Units;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,11 +16,18 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the mirror's thread.
  */
 final class MirroredPartition {
+    /** A partition that fails for this long is in trouble. */
+    private static final Duration FAILURE_TIMEOUT = Duration.ofSeconds(10);
+
+    /** So is one that waits for a transaction for longer than Kafka's default timeout of those. */
+    private static final Duration TRANSACTION_TIMEOUT = Duration.ofMinutes(1);
+
     private final PartitionMirror.Context context;
     private final PartitionMirror mirror;
     private final PartitionId id;
     private final boolean isLive;
     private final long addedMs;
+    private final ToLongFunction<PartitionId> trimLimit;
     private TopicPlan plan;
     private Source.Range range;
     private long rangeMs;
@@ -34,7 +44,15 @@ final class MirroredPartition {
 
     private boolean wasAhead;
 
-    /** @param last the report of an earlier mirror */
+    /** When the copy last advanced, or lacked nothing, and up to which offset. */
+    private long advancedMs;
+
+    private long advancedTo;
+
+    /**
+     * @param last the report of an earlier mirror
+     * @param trimLimit see {@link Moments#trimLimit}
+     */
     MirroredPartition(
             PartitionMirror.Context context,
             TopicPlan plan,
@@ -42,8 +60,11 @@ final class MirroredPartition {
             Source.Range range,
             long rangeMs,
             Optional<MirrorReport> last,
-            boolean isLive) {
+            boolean isLive,
+            ToLongFunction<PartitionId> trimLimit) {
         this.context = context;
+        this.trimLimit = trimLimit;
+        this.advancedMs = rangeMs;
         this.plan = plan;
         this.id = plan.id(number);
         this.isLive = isLive;
@@ -80,6 +101,33 @@ final class MirroredPartition {
         return mirror.status().stopped();
     }
 
+    /** Whether the copy has stopped advancing for a known reason, so that others should not wait for it. */
+    boolean isInTrouble() {
+        long stalledMs = context.clock().millis() - advancedMs;
+        return isStopped()
+                || !isAvailable
+                || (stalledMs > FAILURE_TIMEOUT.toMillis()
+                        && !mirror.status().problem().isEmpty())
+                || (stalledMs > TRANSACTION_TIMEOUT.toMillis() && hasCopied(range.stable()));
+    }
+
+    boolean hasSeenTransactions() {
+        return mirror.hasSeenTransactions();
+    }
+
+    boolean isCompacted() {
+        return plan.settings().isCompacted();
+    }
+
+    /** The name on the target. */
+    TopicPartition name() {
+        return new TopicPartition(plan.name(), id.partition());
+    }
+
+    String mark() {
+        return plan.mark();
+    }
+
     boolean hasCopied(long offset) {
         return mirror.status().copied() >= offset;
     }
@@ -94,7 +142,8 @@ final class MirroredPartition {
                 syncedMs,
                 plan.copy().createdAt().map(Instant::toEpochMilli).orElse(0L),
                 plan.settings().isCompacted(),
-                isLive ? Long.parseLong(plan.settings().effective("delete.retention.ms")) : Long.MAX_VALUE);
+                isLive ? Long.parseLong(plan.settings().effective("delete.retention.ms")) : Long.MAX_VALUE,
+                trimLimit.applyAsLong(id));
     }
 
     /** Call this before the source's offsets are read. */
@@ -120,9 +169,7 @@ final class MirroredPartition {
         boolean isAhead = targetEnd > range.end();
         if (isAhead && wasAhead) {
             String reason = PartitionMirror.stoppedAt(
-                    range.end(),
-                    "the source ends there, and the target at offset " + targetEnd,
-                    PartitionMirror.copyAgain(plan.name()));
+                    range.end(), "the source ends there, and the target at offset " + targetEnd, mirror.wayOut());
             context.loop().execute(() -> mirror.stop(reason));
         }
         wasAhead = isAhead;
@@ -131,6 +178,10 @@ final class MirroredPartition {
 
     /** Notes the end offsets that the copy has reached. */
     void advance() {
+        if (hasCopied(range.end()) || mirror.status().copied() != advancedTo) {
+            advancedMs = context.clock().millis();
+            advancedTo = mirror.status().copied();
+        }
         long reachedMs = isStopped() ? 0 : hasCopied(range.end()) ? rangeMs : hasCopied(pendingEnd) ? pendingMs : 0;
         if (reachedMs > syncedMs) {
             syncedMs = reachedMs;
@@ -143,8 +194,15 @@ final class MirroredPartition {
         context.loop().execute(() -> mirror.update(facts));
     }
 
+    /**
+     * What lags behind the records.
+     *
+     * @param sinceMs the target has it as the source had it at this time
+     */
+    record Delay(String what, long sinceMs) {}
+
     /** @param failure why the last round has failed; empty if it has not */
-    MirrorReport report(String failure) {
+    MirrorReport report(String failure, Optional<Delay> delay) {
         PartitionMirror.Status status = mirror.status();
         long copied = Math.min(range.end(), Math.max(range.start(), status.end()));
         String problem = "";
@@ -157,12 +215,17 @@ final class MirroredPartition {
                     ? "waits for a transaction that is open on the source since offset " + copied
                     : status.problem();
         }
+        if (problem.isEmpty() && delay.isPresent() && hasCopied(pendingEnd)) {
+            problem = "is delayed: " + delay.get().what() + " "
+                    + Units.duration(Duration.ofMillis(
+                            context.clock().millis() - delay.get().sinceMs())) + " old";
+        }
         return new MirrorReport(
                 plan.mark(),
                 range.end(),
                 status.stopped() ? Math.max(0, status.end()) : copied,
                 context.clock().millis(),
-                syncedMs,
+                Math.min(syncedMs, delay.map(Delay::sinceMs).orElse(syncedMs)),
                 status.stopped(),
                 problem);
     }

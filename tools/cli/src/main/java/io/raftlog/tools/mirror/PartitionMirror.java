@@ -49,8 +49,10 @@ final class PartitionMirror {
      * @param syncedMs the target has every record that the source had at this time; 0 during the first copy
      * @param createdMs when the topic was created on the target
      * @param deleteRetentionMs how long the source keeps a tombstone at least
+     * @param trimLimit the target keeps the records from this offset on, even if the source has deleted them
      */
-    record Facts(long start, long syncedMs, long createdMs, boolean compacted, long deleteRetentionMs) {}
+    record Facts(
+            long start, long syncedMs, long createdMs, boolean compacted, long deleteRetentionMs, long trimLimit) {}
 
     /**
      * @param end the target's end offset; -1 until it is known
@@ -111,6 +113,7 @@ final class PartitionMirror {
     private long inFlightBytes;
     private long backoffMs;
     private long failedMs;
+    private volatile boolean hasSeenTransactions;
     private volatile Status status = new Status(UNKNOWN, UNKNOWN, false, "");
 
     /**
@@ -130,6 +133,11 @@ final class PartitionMirror {
 
     Status status() {
         return status;
+    }
+
+    /** Whether a marker or a batch of a transaction was fetched. Thread-safe. */
+    boolean hasSeenTransactions() {
+        return hasSeenTransactions;
     }
 
     /** The offset to fetch now; empty while the partition cannot take more records. */
@@ -308,6 +316,12 @@ final class PartitionMirror {
             return;
         }
         List<Span> spans = BatchRewriter.merged(fetched);
+        if (spans.stream()
+                .anyMatch(span -> span instanceof Span.Gap
+                        || (span instanceof Span.Records records
+                                && records.batch().transactionTag() >= 0))) {
+            hasSeenTransactions = true;
+        }
         for (int i = 0; i < spans.size() && stopReason.isEmpty(); i++) {
             // Records that are compared or rewritten are decoded here, so they must be valid.
             Span span = validates || spans.get(i).baseOffset() < queuedEnd
@@ -328,15 +342,16 @@ final class PartitionMirror {
 
     private boolean matchesTail(Span span) {
         OptionalLong differs = tail == null ? OptionalLong.empty() : tail.compare(span, facts.compacted());
-        differs.ifPresent(offset ->
-                stopAt(offset, "the source and the target have different records there", copyAgain(name.topic())));
+        differs.ifPresent(offset -> stopAt(offset, "the source and the target have different records there", wayOut()));
         return differs.isEmpty();
     }
 
     /** The way out for a target that has records which its source lacks. */
-    static String copyAgain(String topic) {
-        return "back the topic up, and delete it so that it is copied again:  "
-                + ShellCommand.of("topic delete", topic);
+    String wayOut() {
+        return context.options().existing() == Mirror.Existing.CHECK
+                ? "back the topic up, and delete it so that it is copied again:  "
+                        + ShellCommand.of("topic delete", name.topic())
+                : "a mirror with --adopt saves the records that the source lacks to a file, and continues";
     }
 
     private void enqueue(Span span) {
@@ -344,7 +359,7 @@ final class PartitionMirror {
             String reason =
                     "the copy is older than the source's delete.retention.ms, so it may have missed a tombstone";
             if (!context.options().acceptGap()) {
-                stopAt(queuedEnd, reason, copyAgain(name.topic()) + "; or risk keeping deleted keys:  --accept-gap");
+                stopAt(queuedEnd, reason, wayOut() + "; or risk keeping deleted keys:  --accept-gap");
                 return;
             }
             if (!warnedOfTombstones) {
@@ -395,12 +410,14 @@ final class PartitionMirror {
 
     /** The log start offset that the target should have. A partition that may differ from its source keeps all it has. */
     private long trimOffset(long endOffset) {
-        return tail == null && stopReason.isEmpty() && writable ? Math.min(facts.start(), endOffset) : 0;
+        return tail == null && stopReason.isEmpty() && writable
+                ? Math.min(Math.min(facts.start(), facts.trimLimit()), endOffset)
+                : 0;
     }
 
     private void append() {
         if (!writable) {
-            stop(stoppedAt(end, "the topic is no mirror, and lacks records of the source", copyAgain(name.topic())));
+            stop(stoppedAt(end, "the topic is no mirror, and lacks records of the source", wayOut()));
             return;
         }
         List<ByteBuffer> batches = new ArrayList<>();

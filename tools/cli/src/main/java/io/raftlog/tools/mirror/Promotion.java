@@ -1,8 +1,9 @@
 package io.raftlog.tools.mirror;
 
 import io.raftlog.client.admin.Admin;
-import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.TopicChange;
+import io.raftlog.client.error.RaftlogException;
+import io.raftlog.common.Futures;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
@@ -15,6 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /** Ends the mirroring of topics, so that they take the records of producers. */
@@ -24,9 +26,6 @@ public final class Promotion {
 
     /** After a fence, writes in flight and the markers of open transactions still arrive. */
     private static final int FENCED_ATTEMPTS = 3;
-
-    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     private Promotion() {}
 
@@ -59,8 +58,19 @@ public final class Promotion {
                 if (busy.isEmpty()) {
                     // The last report lets a running mirror tell later writes to the source.
                     mirror.report("");
-                    unmark(target, complete.stream().map(TopicPlan::name).toList(), mirror.clock(), mirror.listener());
-                    return ends(last);
+                    Map<TopicPartition, Long> ends = ends(last);
+                    Map<String, Optional<Promoted>> promoted = new LinkedHashMap<>();
+                    complete.forEach(plan -> promoted.put(
+                            plan.name(),
+                            Optional.of(new Promoted(
+                                    plan.mark(),
+                                    last.timeMs(),
+                                    plan.source()
+                                            .topicPartitions()
+                                            .map(name -> ends.getOrDefault(name, 0L))
+                                            .toList()))));
+                    unmark(target, promoted, mirror.clock(), mirror.listener());
+                    return ends;
                 }
             }
             if (!fenced || attempt == FENCED_ATTEMPTS) {
@@ -108,40 +118,41 @@ public final class Promotion {
     /** Promotes topics as they are. Returns when every node that responds takes their producers, or after a timeout with a warning. */
     public static void unmark(Admin target, List<String> topics, MirrorClock clock, Mirror.Listener listener)
             throws Exception {
+        Map<String, Optional<Promoted>> unrelated = new LinkedHashMap<>();
+        topics.forEach(topic -> unrelated.put(topic, Optional.empty()));
+        unmark(target, unrelated, clock, listener);
+    }
+
+    /** @param topics by name, with what the way back should know */
+    static void unmark(
+            Admin target, Map<String, Optional<Promoted>> topics, MirrorClock clock, Mirror.Listener listener)
+            throws Exception {
         if (topics.isEmpty()) {
             return;
         }
         var refusals = new Refusals();
-        refusals.attemptAll(
-                topics,
-                topic -> "topic " + topic,
-                topic -> target.alterTopic(TopicChange.of(topic).withoutConfig(TopicConfigs.MIRROR_SOURCE)));
+        refusals.attemptAll(List.copyOf(topics.keySet()), topic -> "topic " + topic, topic -> {
+            TopicChange change = TopicChange.of(topic).withoutConfig(TopicConfigs.MIRROR_SOURCE);
+            return topics.getOrDefault(topic, Optional.empty())
+                    .map(promoted -> target.alterTopic(
+                                    change.withConfig(TopicConfigs.MIRROR_PROMOTED, promoted.value()))
+                            .exceptionallyCompose(failure -> isUnknownSetting(failure)
+                                    ? target.alterTopic(change)
+                                    : CompletableFuture.failedFuture(failure)))
+                    .orElseGet(() -> target.alterTopic(change));
+        });
         refusals.throwIfAny("these topics are not promoted, but the others are");
         // A producer does not retry after a node with older metadata has refused it.
-        long version =
-                readyNodes(target).mapToLong(NodeStatus::metadataVersion).max().orElse(0);
-        long deadline = clock.nanoTime() + METADATA_TIMEOUT.toNanos();
-        List<Integer> behind = nodesBehind(target, version);
-        while (!behind.isEmpty() && deadline - clock.nanoTime() > 0) {
-            clock.sleep(POLL_INTERVAL);
-            behind = nodesBehind(target, version);
-        }
+        List<Integer> behind = MirrorMarks.awaitMetadata(target, clock);
         if (!behind.isEmpty()) {
             listener.warn("these nodes have older metadata, and may still refuse producers: " + Mirror.names(behind)
                     + "; see:  raftlog cluster health");
         }
     }
 
-    private static List<Integer> nodesBehind(Admin target, long version) throws Exception {
-        return readyNodes(target)
-                .filter(node -> node.metadataVersion() < version)
-                .map(NodeStatus::nodeId)
-                .toList();
-    }
-
-    private static Stream<NodeStatus> readyNodes(Admin target) throws Exception {
-        return Workers.await(target.describeCluster()).nodes().stream()
-                .flatMap(node -> node.status().stream())
-                .filter(NodeStatus::ready);
+    /** A cluster that is being upgraded must be promoted too. */
+    private static boolean isUnknownSetting(Throwable failure) {
+        return Futures.cause(failure) instanceof RaftlogException refused
+                && (refused.code() == ErrorCode.LEVEL_TOO_LOW || refused.code() == ErrorCode.INVALID_CONFIG);
     }
 }

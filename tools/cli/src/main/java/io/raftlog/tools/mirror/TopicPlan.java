@@ -19,7 +19,7 @@ public record TopicPlan(
         CREATE,
         /** The topic is a mirror already. */
         FOLLOW,
-        /** The topic takes the records of producers, and becomes a mirror. */
+        /** The topic takes the records of producers, or has stopped, and an {@link Adoption} makes it a mirror. */
         ADOPT,
         /** The topic is no mirror. It is only checked to have the source's records. */
         CHECK,

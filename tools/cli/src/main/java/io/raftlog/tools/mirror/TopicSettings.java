@@ -26,7 +26,7 @@ public record TopicSettings(Map<String, String> configs, List<String> notes) {
             Set.copyOf(TopicConfigs.definitions().names());
 
     /** These describe the source's machines, and not its records. */
-    private static final Pattern OF_THE_CLUSTER = Pattern.compile("mirror\\.source|.*\\.throttled\\.replicas");
+    private static final Pattern OF_THE_CLUSTER = Pattern.compile("mirror\\..*|.*\\.throttled\\.replicas");
 
     /** These are never left out, because the default in their place could delete records. */
     private static final Pattern OF_DELETION =

@@ -73,7 +73,7 @@ final class TopicSync {
         boolean anyFenced = false;
         for (Source.Topic topic : topics) {
             Topic copy = copies.remove(nameOf(topic));
-            String mark = copy == null ? "" : MirrorStatus.sourceOf(copy);
+            String mark = copy == null ? "" : MirrorMarks.withoutSuffix(copy);
             // Between a fence and the promotion, each side is a mirror of the other.
             if (isMirrorOfTarget(topic) && !mark.equals(markOf(topic))) {
                 anyFenced = true;
@@ -89,7 +89,9 @@ final class TopicSync {
             }
         }
         copies.values().stream()
-                .filter(copy -> complete && isOfSource(MirrorStatus.sourceOf(copy)) && options.includes(copy.name()))
+                .filter(copy -> complete
+                        && isOfSource(MirrorStatus.sourceOf(copy))
+                        && options.topics().includes(copy.name()))
                 .forEach(copy -> orphans.put(copy, "was deleted on the source"));
         Map<Source.Topic, Topic> created = refusals.attemptAll(
                 missing,
@@ -116,6 +118,16 @@ final class TopicSync {
         String refusal;
         if (copy.hidesConfigs()) {
             refusal = "hides its settings from this user";
+        } else if (mark.equals(markOf(topic) + MirrorMarks.PROMOTING)
+                || (mark.equals(markOf(topic) + MirrorMarks.ADOPTING) && existing != Mirror.Existing.ADOPT)) {
+            boolean isPromoting = mark.endsWith(MirrorMarks.PROMOTING);
+            refusals.add(
+                    "topic " + copy.name() + ": its " + (isPromoting ? "promotion" : "adoption")
+                            + " is running, or was interrupted",
+                    "complete it with " + (isPromoting ? "mirror promote --force" : "--adopt"));
+            return Optional.empty();
+        } else if (mark.equals(markOf(topic) + MirrorMarks.ADOPTING)) {
+            return Optional.of(Action.ADOPT);
         } else if (mark.equals(markOf(topic))) {
             if (copy.partitions().size() > topic.partitions()) {
                 refusals.add(
@@ -124,20 +136,25 @@ final class TopicSync {
                         "add partitions on the source, or delete the copy:  "
                                 + ShellCommand.of("topic delete", copy.name()));
             }
-            return Optional.of(Action.FOLLOW);
+            boolean hasStopped = copy.partitions().stream()
+                    .map(partition -> reports.get(new PartitionId(copy.id(), partition.partition())))
+                    .anyMatch(last -> last != null && last.stopped());
+            return Optional.of(
+                    existing == Mirror.Existing.ADOPT
+                                    && hasStopped
+                                    && copy.partitions().size() <= topic.partitions()
+                            ? Action.ADOPT
+                            : Action.FOLLOW);
         } else if (!mark.isEmpty()) {
             refusal = "is a mirror of " + mark;
         } else if (existing == Mirror.Existing.REFUSE && report != null && isOfSource(report.source())) {
             return Optional.of(Action.PROMOTED);
         } else if (existing == Mirror.Existing.REFUSE) {
             refusal = "is no mirror of this source";
-            refusals.advise("if it has the source's records, --adopt makes it a mirror");
+            refusals.advise("--adopt makes it a mirror, and saves the records that the source lacks to files");
         } else if (copy.partitions().size() > topic.partitions()
                 || (existing == Mirror.Existing.CHECK && copy.partitions().size() < topic.partitions())) {
             refusal = "has " + copy.partitions().size() + " partitions instead of " + topic.partitions();
-        } else if (existing == Mirror.Existing.ADOPT
-                && TopicSettings.of(topic, options.configs()).isCompacted()) {
-            refusal = "is compacted, so a record that the source never had cannot be told from one that it has removed";
         } else {
             return Optional.of(existing == Mirror.Existing.ADOPT ? Action.ADOPT : Action.CHECK);
         }
@@ -198,9 +215,7 @@ final class TopicSync {
                     Map<String, String> changes = options.keepSettings()
                             ? new HashMap<>()
                             : plan.settings().changesOf(copy);
-                    if (plan.action() == Action.ADOPT) {
-                        changes.put(TopicConfigs.MIRROR_SOURCE, plan.mark());
-                    }
+
                     boolean grows =
                             plan.source().partitions() > copy.partitions().size();
                     OptionalInt partitions =

@@ -2,13 +2,16 @@ package io.raftlog.tools.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.client.admin.Admin;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.topic.MirrorStatus;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +51,46 @@ class MirrorRoundsTest {
     }
 
     @Test
+    void aPartitionWithoutALeaderHoldsBackNoOtherOffsets() throws Exception {
+        run.source.create("scratch", 1);
+        run.follow(mirror, SOME_ROUNDS);
+        run.source.unavailable.add(new TopicPartition("scratch", 0));
+
+        run.source.commit("billing", INPUT, 10);
+        run.follow(mirror, SOME_ROUNDS);
+
+        assertThat(run.target.committed("billing", INPUT)).contains(10L);
+    }
+
+    @Test
+    void offsetsThatAreHeldBackAreReportedAsLag() throws Exception {
+        run.follow(mirror, SOME_ROUNDS);
+        run.target.denied.add("billing");
+
+        run.source.commit("billing", INPUT, 10);
+        run.follow(mirror, Duration.ofMinutes(1));
+
+        Admin target = run.target.admin();
+        assertThat(MirrorStatus.of(target, target.copies().topics().get(), run).get())
+                .allSatisfy(lag -> {
+                    assertThat(lag.lagMs()).isGreaterThan(50_000);
+                    assertThat(lag.problems()).singleElement().asString().contains("the offsets of groups are");
+                });
+    }
+
+    @Test
+    void patternsSelectAndExcludeTopics() {
+        var selection = new TopicSelection(Set.of("orders.*", "log-?", "plain", "*canary", "absent*"), Set.of("__*"));
+
+        assertThat(Stream.of("orders.eu", "orders", "ordersXeu", "log-1", "log-10", "plain", "__amazon_msk_canary")
+                        .filter(selection::includes))
+                .containsExactly("orders.eu", "log-1", "plain");
+        assertThat(selection.unmatched(Set.of("orders.eu", "log-1", "a-canary")))
+                .containsExactly("absent*", "plain");
+        assertThat(TopicSelection.ALL.includes(MirrorStore.TOPIC)).isFalse();
+    }
+
+    @Test
     void aSourceThatDoesNotRespondIsReportedOnceAndAskedEveryTwoSeconds() throws Exception {
         run.beforeStep = step -> {
             if (step.equals("source.groups")) {
@@ -74,7 +117,7 @@ class MirrorRoundsTest {
         };
 
         Comparison.Result result = new Comparison(run.target.client(), run.source, none, Duration.ofSeconds(30), run)
-                .run(Set.of("output"), Map.of(), new Refusals());
+                .run(TopicSelection.of(Set.of("output")), Map.of(), new Refusals());
 
         assertThat(result.differences())
                 .containsExactly("output/0 ends at offset 10 on the source, and at 0 on the target");

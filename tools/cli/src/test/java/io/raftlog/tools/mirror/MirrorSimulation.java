@@ -167,10 +167,10 @@ final class MirrorSimulation implements MirrorClock {
         }
 
         @Override
-        public List<Source.Topic> topics(Set<String> names, Refusals refusals) {
+        public List<Source.Topic> topics(TopicSelection names, Refusals refusals) {
             step("source.topics");
             return topics.values().stream()
-                    .filter(topic -> names.isEmpty() || names.contains(topic.name()))
+                    .filter(topic -> names.includes(topic.name()))
                     .toList();
         }
 

@@ -104,7 +104,7 @@ class MirroredGroupsTest implements Source, Fetcher {
     }
 
     @Override
-    public List<Topic> topics(Set<String> names, Refusals refusals) {
+    public List<Topic> topics(TopicSelection names, Refusals refusals) {
         return List.of(new Topic("input", "1", 1, 0, Map.of()), new Topic("output", "2", 1, 0, Map.of()));
     }
 

@@ -239,7 +239,7 @@ class PartitionMirrorProperties {
                 .isZero();
         assertThat(target.end()).isEqualTo(end);
         assertThat(status.stopped()).isTrue();
-        assertThat(status.problem()).contains("stopped at offset", "different records", "topic delete");
+        assertThat(status.problem()).contains("stopped at offset", "different records", "--adopt");
         assertThat(status.copied()).as("the offset up to which it matches").isEqualTo(mirror == running ? end : -1);
     }
 
@@ -591,7 +591,7 @@ class PartitionMirrorProperties {
                     new Class<?>[] {Copies.class},
                     (proxy, method, arguments) -> send(method.getName(), arguments));
             var options = new Mirror.Options(
-                    Set.of(),
+                    TopicSelection.ALL,
                     Map.of(),
                     0,
                     Map.of(),
@@ -622,7 +622,8 @@ class PartitionMirrorProperties {
 
         private PartitionMirror.Facts facts() {
             hasSeenGap |= source.start() > target.end();
-            return new PartitionMirror.Facts(source.start(), syncedMs, createdMs, compacted, DELETE_RETENTION_MS);
+            return new PartitionMirror.Facts(
+                    source.start(), syncedMs, createdMs, compacted, DELETE_RETENTION_MS, Long.MAX_VALUE);
         }
 
         void update() {

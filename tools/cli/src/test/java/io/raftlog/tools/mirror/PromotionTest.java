@@ -400,7 +400,7 @@ class PromotionTest {
     private Map<TopicPartition, Long> promote(Set<String> topics, boolean fenced, long bytesPerSecond)
             throws Exception {
         var options = new Mirror.Options(
-                topics,
+                TopicSelection.of(topics),
                 Map.of(),
                 0,
                 Map.of(),

@@ -1,5 +1,6 @@
 package io.raftlog.client.internal.admin;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.Topic;
@@ -17,6 +18,7 @@ import io.raftlog.protocol.v1.AwaitMarkersResponse;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
+import io.raftlog.protocol.v1.ExportQueueRequest;
 import io.raftlog.protocol.v1.FetchOffsetsRequest;
 import io.raftlog.protocol.v1.FetchPartition;
 import io.raftlog.protocol.v1.FetchRequest;
@@ -27,12 +29,20 @@ import io.raftlog.protocol.v1.GroupConfigs;
 import io.raftlog.protocol.v1.GroupsGrpc;
 import io.raftlog.protocol.v1.HoldTransactionsRequest;
 import io.raftlog.protocol.v1.HoldTransactionsResponse;
+import io.raftlog.protocol.v1.ImportQueueRequest;
 import io.raftlog.protocol.v1.ListGroupConfigsRequest;
 import io.raftlog.protocol.v1.ListedOffset;
 import io.raftlog.protocol.v1.OffsetToCommit;
+import io.raftlog.protocol.v1.QueuesGrpc;
 import io.raftlog.protocol.v1.SetGroupConfigsRequest;
+import io.raftlog.protocol.v1.TakeMomentRequest;
+import io.raftlog.protocol.v1.TakeMomentResponse;
 import io.raftlog.protocol.v1.TransactionsGrpc;
+import io.raftlog.protocol.v1.TruncateCopyRequest;
+import io.raftlog.protocol.v1.TruncateCopyResponse;
 import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -123,6 +133,122 @@ final class RoutedCopies implements Copies {
         return forApplications(
                 router.callLeader(partition, BrokerGrpc.getAppendCopiesMethod(), request.build(), response -> response)
                         .thenAccept(response -> {}));
+    }
+
+    @Override
+    public CompletableFuture<Long> truncationPoint(PartitionId partition, String source, long offset) {
+        return truncate(
+                partition,
+                TruncateCopyRequest.newBuilder()
+                        .setSource(source)
+                        .setOffset(offset)
+                        .setDryRun(true));
+    }
+
+    @Override
+    public CompletableFuture<Void> truncate(PartitionId partition, String source, long offset, long endOffset) {
+        return truncate(
+                        partition,
+                        TruncateCopyRequest.newBuilder()
+                                .setSource(source)
+                                .setOffset(offset)
+                                .setEndOffset(endOffset))
+                .thenAccept(end -> {});
+    }
+
+    private CompletableFuture<Long> truncate(PartitionId partition, TruncateCopyRequest.Builder request) {
+        return forApplications(router.callLeader(
+                partition,
+                BrokerGrpc.getTruncateCopyMethod(),
+                request.setPartition(ClientWire.encode(partition)).build(),
+                TruncateCopyResponse::getOffset));
+    }
+
+    @Override
+    public CompletableFuture<Void> limitCompaction(PartitionId partition, String source, long offset) {
+        var request = AppendCopiesRequest.newBuilder()
+                .setPartition(ClientWire.encode(partition))
+                .setSource(source)
+                .setCompactionLimit(offset)
+                .build();
+        return forApplications(
+                router.callLeader(partition, BrokerGrpc.getAppendCopiesMethod(), request, response -> response)
+                        .thenAccept(response -> {}));
+    }
+
+    @Override
+    public CompletableFuture<Moment> takeMoment(List<UUID> topicIds, Set<String> groupIds) {
+        var request = TakeMomentRequest.newBuilder()
+                .addAllTopicIds(topicIds.stream().map(ByteStrings::of).toList())
+                .addAllGroupIds(groupIds)
+                .build();
+        return forApplications(
+                router.callCoordinatorInBulk(TransactionsGrpc.getTakeMomentMethod(), request, RoutedCopies::moment));
+    }
+
+    private static Moment moment(TakeMomentResponse response) {
+        return new Moment(
+                response.getConsistent(),
+                response.getTimeMs(),
+                response.getEndsList().stream()
+                        .collect(Collectors.toUnmodifiableMap(
+                                end -> ClientWire.decode(end.getPartition()),
+                                end -> new End(end.getOffset(), Map.copyOf(end.getOpenTransactionsMap())))),
+                response.getGroupsList().stream()
+                        .collect(Collectors.toUnmodifiableMap(
+                                TakeMomentResponse.Group::getGroupId,
+                                group -> group.getOffsetsList().stream()
+                                        .map(each -> new CommittedOffset(
+                                                ClientWire.decode(each.getPartition()),
+                                                each.getOffset(),
+                                                each.getMetadata()))
+                                        .toList())));
+    }
+
+    @Override
+    public CompletableFuture<ByteBuffer> exportQueue(String queue, PartitionId partition, ByteBuffer known) {
+        var request = ExportQueueRequest.newBuilder()
+                .setQueue(queue)
+                .setPartition(ClientWire.encode(partition))
+                .setKnownHash(sha256(known))
+                .build();
+        return forApplications(router.callLeaderInBulk(
+                partition,
+                QueuesGrpc.getExportQueueMethod(),
+                request,
+                response -> response.hasState() ? ByteStrings.arrayBacked(response.getState()) : known));
+    }
+
+    private static ByteString sha256(ByteBuffer bytes) {
+        try {
+            var digest = MessageDigest.getInstance("SHA-256");
+            digest.update(bytes.duplicate());
+            return ByteString.copyFrom(digest.digest());
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every JDK has SHA-256", e);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Void> importQueue(String queue, PartitionId partition, ByteBuffer state) {
+        return forApplications(importQueue(
+                partition,
+                ImportQueueRequest.newBuilder()
+                        .setQueue(queue)
+                        .setPartition(ClientWire.encode(partition))
+                        .setState(UnsafeByteOperations.unsafeWrap(state))
+                        .build()));
+    }
+
+    private CompletableFuture<Void> importQueue(PartitionId partition, ImportQueueRequest request) {
+        return router.callLeaderInBulk(partition, QueuesGrpc.getImportQueueMethod(), request, response -> response)
+                .thenCompose(response -> response.hasNextOffset()
+                        ? importQueue(
+                                partition,
+                                request.toBuilder()
+                                        .setFirstOffset(response.getNextOffset())
+                                        .build())
+                        : CompletableFuture.completedFuture(null));
     }
 
     @Override

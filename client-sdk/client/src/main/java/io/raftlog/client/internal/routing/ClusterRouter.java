@@ -325,6 +325,21 @@ public final class ClusterRouter implements AutoCloseable {
      */
     public <Q, A extends Message, R> CompletableFuture<R> callLeader(
             PartitionId partition, MethodDescriptor<Q, A> method, Q request, Function<A, R> decode) {
+        return retryAtLeader(partition, method, request, decode, attemptTimeout);
+    }
+
+    /** Like {@link #callLeader}, for a request or a response of megabytes. An attempt may take half the timeout. */
+    public <Q, A extends Message, R> CompletableFuture<R> callLeaderInBulk(
+            PartitionId partition, MethodDescriptor<Q, A> method, Q request, Function<A, R> decode) {
+        return retryAtLeader(partition, method, request, decode, requestTimeout.dividedBy(2));
+    }
+
+    private <Q, A extends Message, R> CompletableFuture<R> retryAtLeader(
+            PartitionId partition,
+            MethodDescriptor<Q, A> method,
+            Q request,
+            Function<A, R> decode,
+            Duration maxAttempt) {
         LeaderSearch search = searchLeader(partition);
         long deadline = deadline(requestTimeout);
         long[] backoffNanos = new long[1];
@@ -340,7 +355,7 @@ public final class ClusterRouter implements AutoCloseable {
                                 ErrorCode.NOT_LEADER, "no replica of partition " + partition + " is known")));
                     }
                     NodeAddress node = target.get();
-                    return call(node, method, request, min(attemptTimeout, remaining(deadline)))
+                    return call(node, method, request, min(maxAttempt, remaining(deadline)))
                             .thenApply(decode)
                             .whenComplete((result, thrown) -> {
                                 if (thrown == null) {

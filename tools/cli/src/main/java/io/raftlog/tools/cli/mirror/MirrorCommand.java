@@ -12,9 +12,14 @@ import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.cli.command.Size;
 import io.raftlog.tools.kafka.KafkaSource;
 import io.raftlog.tools.mirror.AccessSync;
+import io.raftlog.tools.mirror.Adoption;
+import io.raftlog.tools.mirror.GroupSync;
 import io.raftlog.tools.mirror.Mirror;
+import io.raftlog.tools.mirror.MirrorClock;
+import io.raftlog.tools.mirror.MirrorStore;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Source;
+import io.raftlog.tools.mirror.TailFile;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -26,6 +31,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -35,7 +41,7 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Mirrored topics can be read, and refuse producers until they are promoted. The command never writes to Kafka.",
-            "It keeps no state, so it may be killed at any time, and two may run at once.",
+            "It keeps its state on this cluster, so it may be killed at any time, and two may run at once.",
             "",
             "Then:  raftlog mirror status     raftlog mirror compare --from ..     raftlog mirror promote --from .."
         },
@@ -45,6 +51,7 @@ public final class MirrorCommand extends SourceSubcommand {
      * The plan, as {@code -o json} prints it.
      *
      * @param access the changes of ACLs, quotas and users
+     * @param cuts the records that --adopt cuts off
      * @param notes what is left out or changed
      */
     record PlanView(
@@ -53,6 +60,7 @@ public final class MirrorCommand extends SourceSubcommand {
             List<Row> topics,
             List<String> groups,
             List<String> access,
+            List<TailFile.Cut> cuts,
             List<String> notes) {
         /** @param offsets the offsets that the source has; markers and removed records count too */
         record Row(
@@ -78,6 +86,7 @@ public final class MirrorCommand extends SourceSubcommand {
                                     .collect(Collectors.joining(" "))));
             lines.addAll(topics.isEmpty() ? List.of() : table.lines());
             lines.addAll(access);
+            lines.addAll(linesOf(cuts));
             notes.forEach(note -> lines.add("note: " + note));
             if (!applied) {
                 lines.add("apply:  " + next);
@@ -104,7 +113,7 @@ public final class MirrorCommand extends SourceSubcommand {
     @Option(
             names = "--with-acls",
             description =
-                    "Give this cluster exactly the source's ACLs and quotas. Others are removed, except those of your own user.")
+                    "Give this cluster the source's ACLs and quotas, and follow their changes. Its own users and rules stay.")
     boolean withAcls;
 
     @Option(
@@ -117,8 +126,11 @@ public final class MirrorCommand extends SourceSubcommand {
     @Option(
             names = "--adopt",
             description =
-                    "Make existing topics mirrors, for the way back after a promotion. They refuse producers from then on.")
+                    "Make existing topics mirrors, as on the way back after a promotion. Records that the source lacks are saved to files, and cut off.")
     boolean adopt;
+
+    @Mixin
+    SaveTo saveTo = new SaveTo();
 
     @Option(
             names = "--accept-gap",
@@ -140,7 +152,7 @@ public final class MirrorCommand extends SourceSubcommand {
         }
         requireTopics(source);
         var options = new Mirror.Options(
-                Set.copyOf(topics),
+                selection(),
                 Map.of(),
                 replicas,
                 configs,
@@ -149,16 +161,20 @@ public final class MirrorCommand extends SourceSubcommand {
                 acceptGap,
                 skipInvalidBatches,
                 /* keepSettings= */ false);
-        try (var mirror = new Mirror(client(), source, options, new MirrorProgress(this::say, System::nanoTime))) {
+        List<String> notes = new ArrayList<>();
+        Source full = withRaftlog(source, notes::add);
+        try (var mirror = new Mirror(client(), full, options, new MirrorProgress(this::say, System::nanoTime))) {
             var refusals = new Refusals();
-            var accessSync = new AccessSync(admin().security());
+            var accessSync = new AccessSync(client(), source.id());
             Mirror.Plan plan = mirror.plan(refusals);
-            requirePermissions(plan);
-            List<String> notes = new ArrayList<>(plan.notes());
+            requirePermissions(plan, withAcls || full.hasMoments());
+            notes.addAll(plan.notes());
+            notes.addAll(GroupSync.repeatedJobs(plan.groups(), plan.ranges()));
             List<String> access = planAccess(source, accessSync, notes, refusals);
             boolean begins = apply && (partial || refusals.isEmpty());
+            List<TailFile.Cut> cuts = adopt ? adopt(source, plan, begins, notes) : List.of();
             output().print(
-                            view(begins, source, plan, access, notes),
+                            view(begins, source, plan, access, cuts, notes),
                             view -> view.lines(command() + (apply ? "" : " --apply")));
             requireComplete(refusals, "these parts cannot be mirrored");
             if (apply) {
@@ -174,9 +190,29 @@ public final class MirrorCommand extends SourceSubcommand {
         return ExitCode.OK;
     }
 
+    private List<TailFile.Cut> adopt(KafkaSource source, Mirror.Plan plan, boolean applies, List<String> notes)
+            throws Exception {
+        var adoption = new Adoption(client(), source, source, plan, MirrorClock.SYSTEM);
+        Adoption.Result result = applies
+                ? adoption.apply(
+                        saveTo.in(stdio()), cut -> say("saved " + cut.file().orElse("")))
+                : adoption.plan();
+        if (!result.copiedAgain().isEmpty()) {
+            notes.add("compaction or retention has passed the common records, so these partitions are copied whole: "
+                    + Mirror.names(result.copiedAgain()));
+        }
+        notes.addAll(replayNotes(result.cuts()));
+        return result.cuts();
+    }
+
     /** A missing permission would otherwise show only as a partition that never advances. */
-    private void requirePermissions(Mirror.Plan plan) throws ExecutionException, InterruptedException {
+    private void requirePermissions(Mirror.Plan plan, boolean usesStore)
+            throws ExecutionException, InterruptedException {
         List<AccessCheck> needed = new ArrayList<>(List.of(AccessCheck.onGroup(Operation.READ, MirrorReport.GROUP)));
+        if (usesStore) {
+            Stream.of(Operation.CREATE, Operation.READ, Operation.WRITE)
+                    .forEach(operation -> needed.add(AccessCheck.onTopic(operation, MirrorStore.TOPIC)));
+        }
         for (Operation operation : ON_TOPICS) {
             if (!await(admin().security()
                     .check(AccessCheck.onAllTopics(operation))
@@ -199,6 +235,9 @@ public final class MirrorCommand extends SourceSubcommand {
         if (!access.hasAcls()) {
             notes.add("the source has no authorizer, so the ACLs of this cluster stay as they are");
         }
+        if (!changes.kept().isEmpty()) {
+            notes.add("this cluster keeps what it has of its own: " + String.join(", ", changes.kept()));
+        }
         if (!changes.missingLogins().isEmpty()) {
             notes.add("passwords cannot be copied; create these users with raftlog user create: "
                     + String.join(", ", changes.missingLogins()));
@@ -212,7 +251,12 @@ public final class MirrorCommand extends SourceSubcommand {
     }
 
     private static PlanView view(
-            boolean applied, Source source, Mirror.Plan plan, List<String> access, List<String> notes) {
+            boolean applied,
+            Source source,
+            Mirror.Plan plan,
+            List<String> access,
+            List<TailFile.Cut> cuts,
+            List<String> notes) {
         return new PlanView(
                 applied,
                 source.id(),
@@ -232,6 +276,7 @@ public final class MirrorCommand extends SourceSubcommand {
                         .toList(),
                 plan.groups().stream().map(Source.Group::id).sorted().toList(),
                 access,
+                cuts,
                 notes);
     }
 }

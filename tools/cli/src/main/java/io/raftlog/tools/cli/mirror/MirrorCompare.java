@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -37,15 +36,18 @@ final class MirrorCompare extends SourceSubcommand {
     ExitCode run(KafkaSource source) throws Exception {
         requireTopics(source);
         var refusals = new Refusals();
-        Comparison.Result records = new Comparison(client(), source, source, CATCH_UP_TIMEOUT, MirrorClock.SYSTEM)
-                .run(Set.copyOf(topics), configs, refusals);
+        List<String> notes = new ArrayList<>();
+        Comparison.Result records = new Comparison(
+                        client(), withRaftlog(source, notes::add), source, CATCH_UP_TIMEOUT, MirrorClock.SYSTEM)
+                .run(selection(), configs, refusals);
         List<String> differences = new ArrayList<>(records.differences());
-        List<String> notes = new ArrayList<>(records.notes());
+        notes.addAll(records.notes());
         if (withAcls) {
-            new AccessSync(admin().security())
-                    .changes(access(source, notes::add))
-                    .lines()
-                    .forEach(change -> differences.add("a mirror would " + change));
+            AccessSync.Changes changes = new AccessSync(client(), source.id()).changes(access(source, notes::add));
+            changes.lines().forEach(change -> differences.add("a mirror would " + change));
+            if (!changes.kept().isEmpty()) {
+                notes.add("this cluster has of its own: " + String.join(", ", changes.kept()));
+            }
         }
         var result = new Comparison.Result(
                 records.topics(), records.partitions(), records.records(), records.groups(), differences, notes);

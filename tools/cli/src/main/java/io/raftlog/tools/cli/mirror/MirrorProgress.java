@@ -49,6 +49,7 @@ final class MirrorProgress implements Mirror.Listener {
                 && before.stopped() == now.stopped()
                 && before.partitions() == now.partitions()
                 && before.failing() == now.failing()
+                && before.delay().isEmpty() == now.delay().isEmpty()
                 && nanos
                         < (isBehind ? BEHIND_INTERVAL : before.remaining() > 0 ? Duration.ZERO : FOLLOWING_INTERVAL)
                                 .toNanos()) {
@@ -57,7 +58,11 @@ final class MirrorProgress implements Mirror.Listener {
         long total = bytes.get();
         String state = isBehind
                 ? Units.count(now.remaining()) + " offsets behind"
-                : now.failing() ? "retrying" : now.partitions() == now.stopped() ? "nothing to copy" : "in sync";
+                : now.failing()
+                        ? "retrying"
+                        : now.partitions() == now.stopped()
+                                ? "nothing to copy"
+                                : now.delay().isEmpty() ? "in sync" : now.delay();
         // The source grows meanwhile, so the time left follows from how fast the lag shrinks.
         long gained = before == null ? 0 : before.remaining() - now.remaining();
         String left = isBehind && gained > 0

@@ -2,6 +2,7 @@ package io.raftlog.tools.cli.mirror;
 
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.MirrorLag;
+import io.raftlog.model.MirrorReport;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -9,21 +10,31 @@ import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.admin.topic.MirrorStatus;
 import io.raftlog.tools.kafka.KafkaSource;
+import io.raftlog.tools.mirror.ForcedPromotion;
+import io.raftlog.tools.mirror.GroupSync;
 import io.raftlog.tools.mirror.Mirror;
 import io.raftlog.tools.mirror.MirrorClock;
+import io.raftlog.tools.mirror.MirrorMarks;
 import io.raftlog.tools.mirror.Promotion;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Source;
+import io.raftlog.tools.mirror.TailFile;
+import io.raftlog.tools.mirror.TopicSelection;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -41,8 +52,16 @@ final class MirrorPromote extends SourceSubcommand {
      *
      * @param lags the last known lag of the topics
      * @param endOffsets by topic and partition; empty unless the topics were promoted with their source
+     * @param moment the consistent moment to which --force returns; empty if there is none
+     * @param cuts the records of later transactions
      */
-    record PromoteView(boolean applied, List<MirrorLag> lags, Map<String, List<Long>> endOffsets, List<String> notes) {
+    record PromoteView(
+            boolean applied,
+            List<MirrorLag> lags,
+            Map<String, List<Long>> endOffsets,
+            Optional<Instant> moment,
+            List<TailFile.Cut> cuts,
+            List<String> notes) {
         List<String> lines(String next) {
             List<String> lines = new ArrayList<>();
             lines.add((applied ? "promoted " : "plan (nothing changed yet)   promote ")
@@ -51,11 +70,15 @@ final class MirrorPromote extends SourceSubcommand {
             endOffsets.forEach((topic, offsets) ->
                     ends.row(topic, offsets.stream().map(String::valueOf).collect(Collectors.joining(" "))));
             lines.addAll(endOffsets.isEmpty() ? MirrorStatusCommand.lines(lags) : ends.lines());
+            lines.addAll(linesOf(cuts));
             notes.forEach(note -> lines.add("note: " + note));
             lines.add(applied ? "next: restart the clients with this cluster's address" : "apply:  " + next);
             return lines;
         }
     }
+
+    /** An older moment is used only on request, because it may remove much. It counts from the last records that were copied. */
+    private static final Duration MAX_MOMENT_AGE = Duration.ofMinutes(10);
 
     @Option(
             names = "--fence",
@@ -63,10 +86,25 @@ final class MirrorPromote extends SourceSubcommand {
                     "First make the topics of a raftlog source refuse producers. They become mirrors of this cluster.")
     boolean fence;
 
-    @Option(
-            names = "--force",
-            description = "Promote without the source. The lag is lost, and transactions may be partial.")
+    @Option(names = "--force", description = "Promote without the source. The lag is lost.")
     boolean force;
+
+    /** Where --force promotes. */
+    enum At {
+        MOMENT,
+        END
+    }
+
+    @Option(
+            names = "--at",
+            paramLabel = "moment|end",
+            description =
+                    "With --force. moment: the transactions after the last consistent moment of a raftlog source are saved to files, and removed. end: all stays, even parts of transactions. Default: moment.")
+    @Nullable
+    At at;
+
+    @Mixin
+    SaveTo saveTo = new SaveTo();
 
     @Option(names = "--apply", description = "Promote the topics.")
     boolean apply;
@@ -74,6 +112,9 @@ final class MirrorPromote extends SourceSubcommand {
     @Override
     protected ExitCode run() throws Exception {
         if (!force) {
+            if (at != null) {
+                throw CommandFailure.usage("--at needs --force");
+            }
             if (from == null) {
                 throw CommandFailure.usage(
                         "--from is missing",
@@ -94,17 +135,44 @@ final class MirrorPromote extends SourceSubcommand {
                     "the mirrored topics have several sources: " + Mirror.names(sources),
                     "name the topics with --topic; see them:  raftlog mirror status");
         }
+        return promoteWithoutSource(mirrored);
+    }
+
+    private ExitCode promoteWithoutSource(List<Topic> mirrored) throws Exception {
         List<MirrorLag> lags = lagsOf(mirrored);
-        if (apply) {
-            Promotion.unmark(admin(), mirrored.stream().map(Topic::name).toList(), MirrorClock.SYSTEM, this::say);
+        var promotion = new ForcedPromotion(client(), mirrored, at != At.END, MirrorClock.SYSTEM);
+        long copiedMs = await(MirrorStatus.reports(admin())).values().stream()
+                .mapToLong(MirrorReport::syncedMs)
+                .max()
+                .orElse(0);
+        Duration behind =
+                Duration.ofMillis(Math.max(0, copiedMs - promotion.momentMs().orElse(copiedMs)));
+        if (apply && at == null && behind.compareTo(MAX_MOMENT_AGE) > 0) {
+            throw CommandFailure.of(
+                    ErrorCode.CHECK_FAILED,
+                    "nothing is promoted, because the last consistent moment is " + Units.duration(behind)
+                            + " older than the newest records",
+                    "see in the plan what it removes, and choose:  --at moment  or  --at end");
         }
-        List<String> notes = new ArrayList<>(List.of(
-                "the lag is the last known one; what the source has taken in that time is missing here",
-                "the offsets of all groups are as far behind as the slowest topic"));
-        if (lags.stream().anyMatch(lag -> lag.stopped() > 0)) {
-            notes.add("a group that writes to a stopped partition may be ahead of its output");
+        ForcedPromotion.Result result = apply ? promotion.apply(saveTo.in(stdio()), this::say) : promotion.plan();
+        List<String> notes = new ArrayList<>(
+                List.of("the lag is the last known one; what the source has taken in that time is missing here"));
+        Optional<Instant> moment =
+                result.momentMs().stream().mapToObj(Instant::ofEpochMilli).findFirst();
+        moment.ifPresent(time -> notes.add("transactions and their groups are as they were "
+                + Units.duration(
+                        Duration.ofMillis(Math.max(0, InstantSource.system().millis() - time.toEpochMilli())))
+                + " ago, at the last consistent moment"));
+        if (!result.withoutMoment().isEmpty()) {
+            notes.add("without a consistent moment, a transaction may be partial, or be processed twice, in "
+                    + Mirror.names(result.withoutMoment()));
         }
-        return print(new PromoteView(apply, lags, Map.of(), notes));
+        if (lags.stream().anyMatch(lag -> !lag.problems().isEmpty())) {
+            notes.add(
+                    "a group that writes to a stopped or delayed partition without transactions may be ahead of its output");
+        }
+        notes.addAll(replayNotes(result.cuts()));
+        return print(new PromoteView(apply, lags, Map.of(), moment, result.cuts(), notes));
     }
 
     @Override
@@ -113,8 +181,18 @@ final class MirrorPromote extends SourceSubcommand {
         List<MirrorLag> lags = lagsOf(mirrored);
         Set<String> names = mirrored.stream().map(Topic::name).collect(Collectors.toSet());
         var options = new Mirror.Options(
-                names, Map.of(), 0, Map.of(), Mirror.Existing.REFUSE, 0, false, false, /* keepSettings= */ true);
-        try (var mirror = new Mirror(client(), source, options, new MirrorProgress(this::say, System::nanoTime))) {
+                TopicSelection.of(names),
+                Map.of(),
+                0,
+                Map.of(),
+                Mirror.Existing.REFUSE,
+                0,
+                false,
+                false,
+                /* keepSettings= */ true);
+        List<String> notes = new ArrayList<>();
+        try (var mirror = new Mirror(
+                client(), withRaftlog(source, notes::add), options, new MirrorProgress(this::say, System::nanoTime))) {
             var refusals = new Refusals();
             Mirror.Plan plan = mirror.plan(refusals);
             requireComplete(refusals, "nothing is promoted, because these parts cannot be copied");
@@ -131,7 +209,7 @@ final class MirrorPromote extends SourceSubcommand {
                 if (fence) {
                     source.fence(mirrored.stream()
                             .collect(Collectors.toMap(
-                                    Topic::name, topic -> client().clusterId() + "/" + KafkaSource.idOf(topic.id()))));
+                                    Topic::name, topic -> MirrorMarks.of(client().clusterId(), topic.id()))));
                     say(
                             "the source refuses producers; if this command fails, run it again, or undo that there with mirror promote --force");
                 }
@@ -140,12 +218,15 @@ final class MirrorPromote extends SourceSubcommand {
                         .forEach((partition, end) -> ends.computeIfAbsent(partition.topic(), topic -> new ArrayList<>())
                                 .add(end));
             }
-            return print(new PromoteView(apply, lags, ends, notes(source, plan)));
+
+            notes.addAll(notes(source, plan));
+            return print(new PromoteView(apply, lags, ends, Optional.empty(), List.of(), notes));
         }
     }
 
     private List<String> notes(KafkaSource source, Mirror.Plan plan) throws Exception {
-        List<String> notes = new ArrayList<>();
+        List<String> notes = new ArrayList<>(GroupSync.repeatedJobs(plan.groups(), plan.ranges()));
+        notes.addAll(GroupSync.differentSettings(admin().copies(), plan.groups()));
         List<String> active = plan.groups().stream()
                 .filter(Source.Group::active)
                 .map(Source.Group::id)
@@ -156,7 +237,7 @@ final class MirrorPromote extends SourceSubcommand {
                             + Mirror.names(active));
         }
         if (topics.isEmpty()) {
-            Set<String> missing = source.topics(Set.of(), new Refusals()).stream()
+            Set<String> missing = source.topics(selection(), new Refusals()).stream()
                     .map(Source.Topic::name)
                     .collect(Collectors.toCollection(TreeSet::new));
             await(admin().listTopics()).forEach(topic -> missing.remove(topic.name()));
@@ -172,10 +253,10 @@ final class MirrorPromote extends SourceSubcommand {
         List<Topic> mirrored = await(admin().copies().topics()).stream()
                 .filter(topic -> !MirrorStatus.sourceOf(topic).isEmpty()
                         && MirrorStatus.sourceOf(topic).startsWith(prefix))
-                .filter(topic -> topics.isEmpty() || topics.contains(topic.name()))
+                .filter(topic -> selection().includes(topic.name()))
                 .toList();
-        Set<String> unknown = new TreeSet<>(topics);
-        mirrored.forEach(topic -> unknown.remove(topic.name()));
+        List<String> unknown =
+                selection().unmatched(mirrored.stream().map(Topic::name).collect(Collectors.toSet()));
         if (mirrored.isEmpty() || !unknown.isEmpty()) {
             throw CommandFailure.of(
                     ErrorCode.NOT_FOUND,

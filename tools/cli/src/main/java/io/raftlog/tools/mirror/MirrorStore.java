@@ -1,0 +1,116 @@
+package io.raftlog.tools.mirror;
+
+import io.raftlog.client.Producer;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.Serdes;
+import io.raftlog.client.admin.NewTopic;
+import io.raftlog.client.admin.Topic;
+import io.raftlog.client.error.RefusedException;
+import io.raftlog.metadata.TopicConfigs;
+import io.raftlog.model.PartitionId;
+import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.record.Record;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.tools.admin.output.Json;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.GZIPOutputStream;
+
+/**
+ * What mirrors must remember beyond their process, in a compacted topic of the target. Each value is one record, so it is written whole or not
+ * at all. The topic is created by the first write.
+ *
+ * <p>Confined to one thread.
+ */
+public final class MirrorStore {
+    public static final String TOPIC = "__raftlog_mirror";
+
+    /** Two mirrors may write a key out of order, so its recent values are kept. */
+    private static final Duration RECENT = Duration.ofMinutes(10);
+
+    private final RaftlogClient client;
+    private boolean exists;
+
+    public MirrorStore(RaftlogClient client) {
+        this.client = client;
+    }
+
+    /** Returns the values of the keys with this prefix, oldest first. A key may have several. */
+    <T> List<T> read(String prefix, Class<T> type) throws Exception {
+        List<T> values = new ArrayList<>();
+        forEach(prefix, type, values::add);
+        return values;
+    }
+
+    /** Like {@link #read}, for values that are too large to hold at once. */
+    <T> void forEach(String prefix, Class<T> type, Consumer<T> action) throws Exception {
+        Optional<Topic> topic = find();
+        if (topic.isEmpty()) {
+            return;
+        }
+        var log = new CopiedLog(
+                client.admin().copies(),
+                new TopicPartition(TOPIC, 0),
+                new PartitionId(topic.get().id(), 0));
+        log.forEachBatch(log.start(), log.end(), batch -> {
+            for (Record record : batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
+                byte[] key = CopiedLog.bytesOf(record.key());
+                byte[] value = CopiedLog.bytesOf(record.value());
+                if (key != null && value != null && new String(key, StandardCharsets.UTF_8).startsWith(prefix)) {
+                    try (var json = new GZIPInputStream(new ByteArrayInputStream(value))) {
+                        action.accept(Json.read(json.readAllBytes(), type));
+                    }
+                }
+            }
+        });
+    }
+
+    private Optional<Topic> find() throws Exception {
+        return Workers.await(client.admin().copies().topics()).stream()
+                .filter(topic -> topic.name().equals(TOPIC))
+                .findFirst();
+    }
+
+    /** Returns when the value is on disk on a majority. */
+    void write(String key, Object value) throws Exception {
+        if (!exists && find().isEmpty()) {
+            create();
+        }
+        exists = false; // If the write fails, the topic may have been deleted.
+        var compressed = new ByteArrayOutputStream();
+        try (var json = new GZIPOutputStream(compressed)) {
+            json.write(Json.line(value).getBytes(StandardCharsets.UTF_8));
+        }
+        try (Producer<String, byte[]> producer =
+                client.producer(Serdes.string(), Serdes.bytes()).build()) {
+            Workers.await(producer.send(TOPIC, key, compressed.toByteArray()));
+        }
+        exists = true;
+    }
+
+    private void create() throws Exception {
+        try {
+            Workers.await(client.admin()
+                    .createTopic(NewTopic.of(TOPIC)
+                            .withPartitions(1)
+                            .withConfigs(Map.of(
+                                    "cleanup.policy", TopicConfigs.COMPACT,
+                                    "min.compaction.lag.ms", String.valueOf(RECENT.toMillis()),
+                                    "segment.ms", String.valueOf(RECENT.toMillis()),
+                                    "max.message.bytes", String.valueOf(RecordBatch.MAX_BYTES)))));
+        } catch (RefusedException e) {
+            if (e.code() != ErrorCode.TOPIC_EXISTS) {
+                throw e;
+            }
+        }
+    }
+}
