@@ -68,11 +68,12 @@ record Monitoring(HttpListener listener, NodeMetrics metrics, NodeSecurity secur
             Authorizer authorizer) {
         SecurityMetrics.register(logins, metrics);
         listener.serve(READY, () -> completed(ready(readiness)));
+        // A node's metrics matter most when it has lost its majority, and with it the news of users.
         listener.serveRestricted(
                 "/metrics",
                 new MetricsPage(metrics, handlers, gate, storage.space(), budgets)::render,
-                new HeaderLogin("http", Optional.of(logins)),
-                new MetricsAccess(authorizer));
+                new HeaderLogin("http", Optional.of(logins.acceptingOldCopy())),
+                new MetricsAccess(authorizer, logins::mayBeRevoked));
     }
 
     void serveCluster(Supplier<CompletableFuture<Node.ClusterHealth>> check) {

@@ -162,7 +162,7 @@ class ExternalIdentitiesTest {
     }
 
     @Test
-    void onlyTheAdminStaysOnANodeWhoseMetadataHasExpired() throws Exception {
+    void onlyTheAdminAndScrapesStayOnANodeWhoseMetadataHasExpired() throws Exception {
         var freshness = new AtomicReference<>(Logins.Freshness.BEHIND);
         Caller stranger = Caller.anonymous(InetAddress.getLoopbackAddress(), "connection", "default", true);
         var audit = new AuditLog(1, InstantSource.system(), lines -> {});
@@ -191,6 +191,15 @@ class ExternalIdentitiesTest {
 
             assertThat(user.ended()).isCompleted();
             assertThat(admin.isValid()).isTrue();
+            var chain = company.issueUser("app", HOUR, Instant.now()).chain();
+            assertThat(logins.withoutCredentials(stranger, chain)).isCompletedExceptionally();
+            Session scrape = logins.acceptingOldCopy()
+                    .withoutCredentials(stranger, chain)
+                    .join();
+            logins.maintain();
+            assertThat(scrape.isValid()).isTrue();
+            assertThat(logins.mayBeRevoked(scrape.caller())).isTrue();
+            assertThat(logins.mayBeRevoked(admin.caller())).isFalse();
         }
     }
 

@@ -141,16 +141,16 @@ public final class Logins implements AutoCloseable {
     private final Supplier<Freshness> freshness;
     private final Audit audit;
     private final InstantSource clock;
-    private final ExecutorService threads = Executors.newCachedThreadPool(DaemonThreads.numbered("raftlog-logins"));
+    private final ExecutorService threads;
     private final LoginThrottle throttle;
-    private final Passwords passwords = new Passwords();
+    private final Passwords passwords;
     private final Optional<Tokens> tokens;
-    private final ThrottledLog log = new ThrottledLog(LOG::warn, System::nanoTime);
-    private final ThrottledLog infoLog = new ThrottledLog(LOG::info, System::nanoTime);
-    private final Set<Session> sessions = ConcurrentHashMap.newKeySet();
+    private final ThrottledLog log;
+    private final ThrottledLog infoLog;
+    private final Set<Session> sessions;
 
     /** The sessions whose certificate is from the cluster's CA, and so long-lived that nothing renews it automatically. */
-    private final Set<Session> withManualRenewal = ConcurrentHashMap.newKeySet();
+    private final Set<Session> withManualRenewal;
 
     /** Whether the last {@link #maintain} found the copy {@link Freshness#EXPIRED}. Requests read this instead. */
     private volatile boolean copyExpired;
@@ -169,9 +169,45 @@ public final class Logins implements AutoCloseable {
         this.freshness = freshness;
         this.audit = audit;
         this.clock = clock;
+        this.threads = Executors.newCachedThreadPool(DaemonThreads.numbered("raftlog-logins"));
+        this.passwords = new Passwords();
+        this.log = new ThrottledLog(LOG::warn, System::nanoTime);
+        this.infoLog = new ThrottledLog(LOG::info, System::nanoTime);
+        this.sessions = ConcurrentHashMap.newKeySet();
+        this.withManualRenewal = ConcurrentHashMap.newKeySet();
         this.throttle = new LoginThrottle(threads, THREADS, timer, System::nanoTime);
         this.tokens = oidc.map(settings ->
                 new Tokens(settings, new IssuerKeys(new IssuerClient(settings), threads, System::nanoTime), clock));
+    }
+
+    private Logins(Logins shared, Supplier<Freshness> freshness) {
+        this.security = shared.security;
+        this.access = shared.access;
+        this.freshness = freshness;
+        this.audit = shared.audit;
+        this.clock = shared.clock;
+        this.threads = shared.threads;
+        this.passwords = shared.passwords;
+        this.log = shared.log;
+        this.infoLog = shared.infoLog;
+        this.sessions = shared.sessions;
+        this.withManualRenewal = shared.withManualRenewal;
+        this.throttle = shared.throttle;
+        this.tokens = shared.tokens;
+    }
+
+    /**
+     * Returns a view that checks credentials against the node's copy of the users, however old it is. So it may let in a deleted
+     * user, and while {@link #mayBeRevoked} its callers must get nothing but the node's own state. The view shares the throttle
+     * and the sessions, and must be neither maintained nor closed.
+     */
+    public Logins acceptingOldCopy() {
+        return new Logins(this, () -> freshness.get() == Freshness.CURRENT ? Freshness.CURRENT : Freshness.BEHIND);
+    }
+
+    /** Whether the node's copy of the users is too old to vouch for this caller. */
+    public boolean mayBeRevoked(Caller caller) {
+        return requiresTls() && !caller.superuser() && !isCopyUsable();
     }
 
     /** Whether clients must use TLS and log in. */
@@ -371,6 +407,12 @@ public final class Logins implements AutoCloseable {
     }
 
     private void requireUsableCopy() {
+        if (freshness.get() == Freshness.EXPIRED) {
+            throw new RequestException(
+                    ErrorCode.LOGIN_UNAVAILABLE,
+                    "the node has not heard from a majority of the nodes for over a minute, so its copy of the users is too old",
+                    "use another node, or start those that are down; see which:  raftlog cluster health --security-file cluster.pem");
+        }
         if (!isCopyUsable()) {
             throw staleCopy();
         }

@@ -67,6 +67,11 @@ public final class MetricsPage {
         groupMeters.update(reports);
         MirrorMeters.update(gauges, lags);
         budgets.export(gauges);
+        // MetricsAccess raises the value for the callers from whom it hides series.
+        gauges.set(
+                "raftlog.series.hidden",
+                "Whether this scrape lacks series of topics or groups that its user may not describe",
+                0);
         gauges.set(
                 "raftlog.in.flight.bytes",
                 "Bytes of produce requests in flight",

@@ -26,11 +26,31 @@ class MetricsAccessTest {
                 lag{group="shop\\",x=\\"",topic="orders"} 5
                 """;
 
-        HttpPage page = new MetricsAccess((caller, permission) -> allowed.contains(permission))
+        HttpPage page = new MetricsAccess((caller, permission) -> allowed.contains(permission), caller -> false)
                 .visibleTo(
                         Caller.anonymous(InetAddress.getLoopbackAddress(), "test"),
-                        new HttpPage(200, "text/plain", visible + hidden));
+                        new HttpPage(200, "text/plain", visible + "raftlog_series_hidden{node=\"1\"} 0.0\n" + hidden));
 
-        assertThat(page.body()).isEqualTo(visible);
+        assertThat(page.body()).isEqualTo(visible + "raftlog_series_hidden{node=\"1\"} 1\n");
+    }
+
+    @Test
+    void aCallerWhoMayBeRevokedGetsNoName() {
+        String whole = """
+                raftlog_series_hidden{node="1"} 0.0
+                lag{group="shop",topic="orders"} 1
+                size{topic="orders"} 2
+                pressure{budget="groups",holder="User:a\\"b",node="1"} 0.9
+                """;
+
+        HttpPage page = new MetricsAccess((caller, permission) -> true, caller -> true)
+                .visibleTo(
+                        Caller.anonymous(InetAddress.getLoopbackAddress(), "test"),
+                        new HttpPage(200, "text/plain", whole));
+
+        assertThat(page.body()).isEqualTo("""
+                raftlog_series_hidden{node="1"} 0.0
+                pressure{budget="groups",holder="",node="1"} 0.9
+                """);
     }
 }

@@ -31,6 +31,7 @@ import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
+import io.raftlog.tools.admin.security.Grants;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -38,9 +39,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -50,7 +48,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -59,7 +56,6 @@ import java.util.stream.IntStream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
-import javax.net.ssl.TrustManagerFactory;
 import org.jose4j.jwk.EcJwkGenerator;
 import org.jose4j.jwk.EllipticCurveJsonWebKey;
 import org.jose4j.jwk.JsonWebKeySet;
@@ -488,7 +484,42 @@ class SecuredClientPortsTest {
         assertThat(get("https", "/metrics", "shop").body()).startsWith(ErrorCode.NOT_AUTHORIZED.label());
         assertThat(get("https", "/metrics", "prometheus").body())
                 .contains("topic=\"visible\"")
-                .doesNotContain("hidden");
+                .doesNotContain("\"hidden\"")
+                .containsPattern("raftlog_series_hidden\\{.*} 1");
+    }
+
+    /** A node that starts has no usable copy of the users, like one that has lacked its majority for a minute. */
+    @Test
+    void aNodeWithoutAMajorityServesItsOwnMetricsWithoutNames(@TempDir Path folder) throws Exception {
+        try (var pair = new SecuredNodes(folder)) {
+            pair.start(2, id -> Map.of());
+            try (RaftlogClient owner = RaftlogClient.connect(pair.admin())) {
+                var monitor = new Grants(List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), true, false);
+                owner.admin()
+                        .security()
+                        .createUser("prometheus", PASSWORD, monitor.aclsOf("prometheus"))
+                        .join();
+                owner.admin()
+                        .createTopic(NewTopic.of("payroll").withPartitions(2).withReplicationFactor(1))
+                        .join();
+            }
+            eventually()
+                    .until(() -> pair.get("https", "/metrics", "prometheus", PASSWORD)
+                            .body()
+                            .contains("payroll"));
+
+            pair.stop(2);
+            pair.stop(1);
+            pair.launch(1);
+
+            eventually()
+                    .untilAsserted(() -> assertThat(pair.get("https", "/metrics", "prometheus", PASSWORD)
+                                    .body())
+                            .containsPattern("raftlog_metadata_leader\\{.*} 0")
+                            .doesNotContain("payroll"));
+            assertThat(pair.get("https", "/metrics", "prometheus", "a guess").body())
+                    .doesNotContain("raftlog_");
+        }
     }
 
     @Test
@@ -591,24 +622,6 @@ class SecuredClientPortsTest {
 
     /** @param user empty to send no credentials */
     private HttpResponse<String> get(String scheme, String path, String user) throws Exception {
-        KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
-        authorities.load(null, null);
-        authorities.setCertificateEntry("ca", nodes.authority.certificates().get(0));
-        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trust.init(authorities);
-        SSLContext tls = SSLContext.getInstance("TLS");
-        tls.init(null, trust.getTrustManagers(), null);
-        HttpRequest.Builder request = HttpRequest.newBuilder(
-                        URI.create(scheme + "://" + nodes.node(1).httpAddress().orElseThrow() + path))
-                .timeout(TestCluster.TIMEOUT);
-        if (!user.isEmpty()) {
-            byte[] pair = (user + ":" + PASSWORD).getBytes(StandardCharsets.UTF_8);
-            request.header("Authorization", "Basic " + Base64.getEncoder().encodeToString(pair));
-        }
-        return HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1)
-                .sslContext(tls)
-                .build()
-                .send(request.build(), HttpResponse.BodyHandlers.ofString());
+        return nodes.get(scheme, path, user, PASSWORD);
     }
 }

@@ -11,17 +11,25 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tools.console.web.WebServer;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
 
 /** Nodes in this process that enforce security, for tests with the SDK and with commands. Confined to the test's thread. */
 public final class SecuredNodes implements AutoCloseable {
@@ -66,6 +74,34 @@ public final class SecuredNodes implements AutoCloseable {
 
     void stop(int id) {
         nodes.stop(id);
+    }
+
+    /** Starts a stopped node again, and does not wait until it is ready. */
+    void launch(int id) throws Exception {
+        nodes.launch(id, settings.get(id - 1));
+    }
+
+    /** Gets a page of node 1's HTTP port; without a login if the user is empty. */
+    HttpResponse<String> get(String scheme, String path, String user, String password) throws Exception {
+        KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
+        authorities.load(null, null);
+        authorities.setCertificateEntry("ca", authority.certificates().get(0));
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(authorities);
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(null, trust.getTrustManagers(), null);
+        HttpRequest.Builder request = HttpRequest.newBuilder(
+                        URI.create(scheme + "://" + nodes.node(1).httpAddress().orElseThrow() + path))
+                .timeout(TestCluster.TIMEOUT);
+        if (!user.isEmpty()) {
+            byte[] pair = (user + ":" + password).getBytes(StandardCharsets.UTF_8);
+            request.header("Authorization", "Basic " + Base64.getEncoder().encodeToString(pair));
+        }
+        return HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .sslContext(tls)
+                .build()
+                .send(request.build(), HttpResponse.BodyHandlers.ofString());
     }
 
     /** Returns a free loopback address, which stays the same for this listener of the node. */
