@@ -22,6 +22,7 @@ import io.raftlog.protocol.v1.QueueCounts;
 import io.raftlog.protocol.v1.QueueStatus;
 import io.raftlog.protocol.v1.TopicLag;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -49,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class GroupLagQuery {
-    private static final long UNKNOWN = -1;
+    static final long UNKNOWN = -1;
 
     private static final int MAX_PARTITIONS_IN_FLIGHT = 128;
 
@@ -225,7 +226,8 @@ final class GroupLagQuery {
                         return lag.setRecords(0).setBehindMs(0);
                     }
                     boolean known = first.timestamp() >= 0 && last.timestamp() >= 0;
-                    return lag.setBehindMs(known ? Math.max(0, last.timestamp() - first.timestamp()) : UNKNOWN);
+                    return lag.setOldestTimestampMs(first.timestamp())
+                            .setBehindMs(known ? Math.max(0, last.timestamp() - first.timestamp()) : UNKNOWN);
                 })
                 .exceptionally(failure -> lag.setBehindMs(UNKNOWN));
     }
@@ -276,6 +278,15 @@ final class GroupLagQuery {
                 .build();
     }
 
+    /** The partition with the oldest unprocessed record; empty if none has lag, or if one that has may be older. */
+    private static Optional<PartitionLag> oldest(List<PartitionLag> partitions) {
+        List<PartitionLag> lagging =
+                partitions.stream().filter(each -> each.getRecords() != 0).toList();
+        return lagging.stream().allMatch(PartitionLag::hasOldestTimestampMs)
+                ? lagging.stream().min(Comparator.comparingLong(PartitionLag::getOldestTimestampMs))
+                : Optional.empty();
+    }
+
     /** Replaces the partitions of a lag with their totals by topic. */
     static GroupLag byTopic(GroupLag lag) {
         GroupLag.Builder summary = lag.toBuilder().clearPartitions();
@@ -290,6 +301,7 @@ final class GroupLagQuery {
                     if (totals.hasQueue()) {
                         added.setQueue(totals.getQueue());
                     }
+                    oldest(partitions).ifPresent(partition -> added.setOldestOffset(partition.getCommittedOffset()));
                 });
         return summary.build();
     }

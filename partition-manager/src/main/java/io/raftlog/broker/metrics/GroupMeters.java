@@ -77,6 +77,13 @@ final class GroupMeters {
                 lags.stream()
                         .filter(lag -> lag.behindMs() >= 0)
                         .collect(Collectors.toMap(GroupMeters::tags, lag -> lag.behindMs() / 1e3)));
+        gauges.set(
+                "raftlog.group.oldest.offset",
+                "The committed offset of the partition with the oldest unprocessed record. It stands still while the group makes no progress there",
+                lags.stream()
+                        .filter(lag -> lag.oldestOffset().isPresent())
+                        .collect(Collectors.toMap(
+                                GroupMeters::tags, lag -> lag.oldestOffset().getAsLong())));
         setQueues(lags);
         countRebalances(groups);
     }

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -33,7 +34,13 @@ record GroupReport(String groupId, boolean active, List<TopicLag> lags, List<Epo
     private static final int MAX_INACTIVE_GROUPS = 1_000;
 
     /** The lag of a group in one topic. A value is -1 if it is unknown for one of the partitions. */
-    record TopicLag(String groupId, String topic, long records, long behindMs, Optional<QueueCounts> queue) {}
+    record TopicLag(
+            String groupId,
+            String topic,
+            long records,
+            long behindMs,
+            OptionalLong oldestOffset,
+            Optional<QueueCounts> queue) {}
 
     /** A group epoch, with the cause and the time of the rebalance that began it. */
     record Epoch(int number, RebalanceCause cause, long atMs) {}
@@ -81,6 +88,9 @@ record GroupReport(String groupId, boolean active, List<TopicLag> lags, List<Epo
                                 topic.getTopic(),
                                 topic.getRecords(),
                                 topic.getBehindMs(),
+                                topic.hasOldestOffset()
+                                        ? OptionalLong.of(topic.getOldestOffset())
+                                        : OptionalLong.empty(),
                                 Optional.of(topic.getQueue()).filter(counts -> topic.hasQueue())))
                         .toList(),
                 rebalances.stream()

@@ -28,7 +28,7 @@ final class GroupReports<T> {
         if (!coordinates) {
             current = CompletableFuture.completedFuture(List.of());
         } else if (current.isDone()) {
-            previous = current.exceptionally(failure -> List.of()).join();
+            previous = current.isCompletedExceptionally() ? previous : current.join();
             current = query.get();
         }
         List<T> fallback = previous;

@@ -46,16 +46,18 @@ class GroupMetersTest {
     }
 
     @Test
-    void aScrapeGetsThePreviousReportsWhileTheQueryIsSlowOrFailsOnce() {
+    void aScrapeGetsThePreviousReportsWhileTheQueryIsSlowOrFails() {
         List<CompletableFuture<List<GroupReport>>> queries = List.of(
                 CompletableFuture.completedFuture(List.of(report("first", 0))),
                 new CompletableFuture<>(),
+                CompletableFuture.failedFuture(new IllegalStateException()),
                 CompletableFuture.failedFuture(new IllegalStateException()));
         var reports = new GroupReports<>(queries.iterator()::next);
 
         assertThat(reports.next(true).join()).containsExactly(report("first", 0));
         assertThat(reports.next(true).join()).containsExactly(report("first", 0));
         queries.get(1).complete(List.of(report("second", 0)));
+        assertThat(reports.next(true).join()).containsExactly(report("second", 0));
         assertThat(reports.next(true).join()).containsExactly(report("second", 0));
         assertThat(reports.next(false).join()).isEmpty();
     }

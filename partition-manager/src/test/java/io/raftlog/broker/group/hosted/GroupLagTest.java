@@ -102,9 +102,11 @@ public class GroupLagTest {
                         .setTopic(SimulatedGroups.TOPIC)
                         .setRecords(26)
                         .setBehindMs(9)
+                        .setOldestOffset(-1)
                         .build());
         logs.unreadable = OptionalInt.of(2);
         assertThat(allByTopic().get(0).getTopics(0).getRecords()).isEqualTo(-1);
+        assertThat(allByTopic().get(0).getTopics(0).hasOldestOffset()).isFalse();
     }
 
     @Test

@@ -35,6 +35,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the HTTP endpoints and the Prometheus metrics of three nodes under load. Node 3 is configured to treat its disk
@@ -92,6 +94,8 @@ class MonitoringTest {
             "group_active",
             "group_lag_records",
             "group_lag_seconds",
+            "group_oldest_offset",
+            "series_hidden",
             "group_rebalances_total",
             "queue_records",
             "queue_deleted_records",
@@ -197,6 +201,9 @@ class MonitoringTest {
             }
             for (JsonNode rule :
                     new ObjectMapper(new YAMLFactory()).readTree(alerts()).at("/groups/0/rules")) {
+                if (!rule.has("alert")) {
+                    continue;
+                }
                 // A false PromQL comparison has an empty result. With "bool" it yields 0, provided that its metrics
                 // exist.
                 prometheus.awaitNumber(rule.get("expr").asText().replaceAll(" (==|<|>=|>) ", " $1 bool "));
@@ -206,9 +213,9 @@ class MonitoringTest {
         }
     }
 
-    @Test
-    void anAlertFiresWhenItShould() throws IOException {
-        String cases = "raftlog-alerts-test.yml";
+    @ParameterizedTest
+    @ValueSource(strings = {"raftlog-alerts-test.yml", "raftlog-alerts-gaps-test.yml"})
+    void anAlertFiresWhenItShould(String cases) throws IOException {
         Path promtool = Prometheus.programs().resolve("promtool");
         Files.writeString(folder.resolve("rules.yml"), alerts());
         try (InputStream resource = MonitoringTest.class.getResourceAsStream(cases)) {

@@ -7,7 +7,7 @@ tests:
   - {series: 'up{job="raftlog",instance="n1"}', values: '1x8 0x20'}
   - {series: 'raftlog_partitions_without_leader{cluster="prod",node="2"}', values: '0x8 3 0x20'}
   - {series: 'raftlog_partitions_replica_missing{cluster="prod",node="2"}', values: '0x8 3x60'}
-  - {series: 'raftlog_group_lag_seconds{group="ledger",topic="payments",node="2"}', values: '0x8 0+15x200'}
+  - {series: 'raftlog_group_lag_seconds{group="ledger",topic="payments",node="2"}', values: '0x8 0+15x200 0'}
   - {series: 'raftlog_group_active{group="ledger",node="2"}', values: '1x208'}
   - {series: 'raftlog_group_lag_seconds{group="once",topic="payments",node="2"}', values: '0+15x400'}
   - {series: 'raftlog_group_active{group="once",node="2"}', values: '1x24 0x376'}
@@ -42,7 +42,7 @@ tests:
     exp_alerts: [{exp_labels: {severity: warning, cluster: prod, group: jobs, topic: uploads}, exp_annotations: {summary: "a limit holds back records of uploads in the queue jobs", run: "raftlog group describe jobs"}}]
   - eval_time: 10m
     alertname: RaftlogQueueHasDeadRecords
-    exp_alerts: [{exp_labels: {severity: warning, cluster: prod, group: jobs}, exp_annotations: {summary: "records of the queue jobs have died", run: "raftlog group dead jobs"}}]
+    exp_alerts: [{exp_labels: {severity: warning, cluster: prod, group: jobs}, exp_annotations: {summary: "records of the queue jobs have died", run: "raftlog group describe jobs"}}]
   - eval_time: 10m
     alertname: RaftlogQueueLosesRecords
     exp_alerts: [{exp_labels: {severity: critical, cluster: prod, group: jobs, topic: uploads}, exp_annotations: {summary: "records of uploads were deleted before the queue jobs had finished them", run: "raftlog group describe jobs"}}]
@@ -66,17 +66,17 @@ tests:
   - {eval_time: 10m, alertname: RaftlogGroupFallsBehind}
   - eval_time: 20m
     alertname: RaftlogGroupFallsBehind
-    exp_alerts: [{exp_labels: {severity: warning, group: ledger, topic: payments, node: "2"}, exp_annotations: {summary: "ledger is 1065 s behind on payments, and the lag grows", run: "raftlog group describe ledger"}}]
+    exp_alerts: [{exp_labels: {severity: warning, group: ledger, topic: payments}, exp_annotations: {summary: "ledger is 1065 s behind on payments", run: "raftlog group describe ledger"}}]
   - eval_time: 95m
     alertname: RaftlogGroupFallsBehind
-    exp_alerts: [{exp_labels: {severity: warning, group: crashed, topic: payments, node: "2"}, exp_annotations: {summary: "crashed is 1200 s behind on payments, and the lag grows", run: "raftlog group describe crashed"}}]
+    exp_alerts: [{exp_labels: {severity: warning, group: crashed, topic: payments}, exp_annotations: {summary: "crashed is 1200 s behind on payments", run: "raftlog group describe crashed"}}]
   - {eval_time: 10m, alertname: RaftlogHeapShareFull}
   - eval_time: 15m
     alertname: RaftlogHeapShareFull
     exp_alerts: [{exp_labels: {severity: warning, budget: requests, node: "2"}, exp_annotations: {summary: "node 2 has used over 90% of its heap for requests", run: "raftlog cluster info -o wide"}}]
   - eval_time: 2m
     alertname: RaftlogBudgetScarce
-    exp_alerts: [{exp_labels: {severity: warning, budget: groups, holder: "User:ci", node: "2"}, exp_annotations: {summary: "node 2 is running out of groups; User:ci holds most", run: "raftlog cluster health"}}]
+    exp_alerts: [{exp_labels: {severity: warning, budget: groups, node: "2"}, exp_annotations: {summary: "node 2 is running out of groups; User:ci holds most", run: "raftlog cluster health"}}]
   # A mistyped password on node 3 is no alert, and neither is what the mode observe lets pass.
   - eval_time: 15m
     alertname: RaftlogLoginsFail
