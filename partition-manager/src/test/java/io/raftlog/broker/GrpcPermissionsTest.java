@@ -147,6 +147,7 @@ class GrpcPermissionsTest {
             CheckAccess | operation: READ resource_type: TOPIC | read topic *
             CheckAccess | operation: DELETE resource_type: GROUP resource_name: "idle" | delete group idle
             CheckAccess | operation: DESCRIBE resource_type: GROUP | describe group *
+            CheckAccess | operation: DESCRIBE resource_type: GROUP quiet: true |
             CheckAccess | operation: ALTER resource_type: CLUSTER | alter cluster
             CreateUser | name: "new" | alter cluster
             AlterUser | name: "new" disconnect: true | alter cluster

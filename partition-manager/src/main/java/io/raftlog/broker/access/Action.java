@@ -55,6 +55,8 @@ record Action(Operation operation, ResourceType type, String name, Scope scope) 
             return Optional.of(new Action(operation, ResourceType.TOPIC, Acl.WILDCARD, Scope.ALL));
         } else if (resource instanceof Resource.AllGroups) {
             return Optional.of(new Action(operation, ResourceType.GROUP, Acl.WILDCARD, Scope.ALL));
+        } else if (resource instanceof Resource.AllTransactionalIds) {
+            return Optional.of(new Action(operation, ResourceType.TRANSACTIONAL_ID, Acl.WILDCARD, Scope.ALL));
         } else if (resource instanceof Resource.Cluster || resource instanceof Resource.Security) {
             return Optional.of(of(operation, ResourceType.CLUSTER, ""));
         }

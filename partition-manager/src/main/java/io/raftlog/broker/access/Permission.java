@@ -50,6 +50,11 @@ public record Permission(Operation operation, Resource resource) {
             return new Permission(this, new Resource.AllGroups());
         }
 
+        /** Returns the permission on every transactional id that exists or could exist. */
+        public Permission allTransactionalIds() {
+            return new Permission(this, new Resource.AllTransactionalIds());
+        }
+
         /** Returns the permission on the records of a topic, which is named or has an id. */
         public Permission records(Resource topic) {
             return new Permission(this, new Resource.Records(topic));
@@ -96,7 +101,7 @@ public record Permission(Operation operation, Resource resource) {
                         Operation.DESCRIBE,
                         Operation.DESCRIBE_CONFIGS,
                         Operation.ALTER_CONFIGS);
-            } else if (this instanceof TransactionalId) {
+            } else if (this instanceof TransactionalId || this instanceof AllTransactionalIds) {
                 return EnumSet.of(Operation.WRITE, Operation.DESCRIBE);
             }
             return EnumSet.complementOf(EnumSet.of(Operation.IDEMPOTENT_WRITE, Operation.CLUSTER_ACTION));
@@ -115,6 +120,8 @@ public record Permission(Operation operation, Resource resource) {
         record AllTopics() implements Resource {}
 
         record AllGroups() implements Resource {}
+
+        record AllTransactionalIds() implements Resource {}
 
         /** Only the topic's ACLs apply: Delete on the cluster allows deleting a topic, but not trimming it. */
         record Records(Resource topic) implements Resource {}

@@ -9,6 +9,7 @@ import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.AssignedTopic;
@@ -52,8 +53,13 @@ public final class CallerView {
     /** Stands for a topic's name. No topic can have it. */
     private static final String HIDDEN = "(hidden)";
 
-    /** The SDK's producers and consumers act on these settings, so Describe is enough to see their values. */
-    private static final Set<String> CLIENT_CONFIGS = Set.of("max.message.bytes", "compression.type", "cleanup.policy");
+    /** Describe is enough to see these settings, because producers, consumers and health checks act on them. */
+    private static final Set<String> CLIENT_CONFIGS = Set.of(
+            "max.message.bytes",
+            "compression.type",
+            "cleanup.policy",
+            TopicConfigs.MIRROR_SOURCE,
+            TopicConfigs.LEADER_RACKS);
 
     private final Authorizer authorizer;
     private final Caller caller;
@@ -108,6 +114,8 @@ public final class CallerView {
         }
         Map<String, String> shown = new HashMap<>(topic.getEffectiveConfigsMap());
         shown.keySet().retainAll(CLIENT_CONFIGS);
+        // The empty value tells a topic that is no mirror from one whose setting a node of 0.9.0 hides.
+        shown.putIfAbsent(TopicConfigs.MIRROR_SOURCE, "");
         return topic.toBuilder()
                 .clearConfigs()
                 .clearEffectiveConfigs()
@@ -220,7 +228,7 @@ public final class CallerView {
         return heartbeat;
     }
 
-    /** The totals cover only what is shown. The estimate is for the whole group, so it becomes unknown. */
+    /** The lag of a group with a hidden topic is unknown, or it could pass for zero. A queue's counts cover what is shown. */
     GroupLag filter(GroupLag lag) {
         List<PartitionLag> shown = only(lag.getPartitionsList(), partition -> showsTopic(partition.getTopic()));
         if (shown.size() == lag.getPartitionsCount()) {
@@ -230,7 +238,9 @@ public final class CallerView {
         if (lag.hasQueue() && !totals.hasQueue()) {
             totals.setQueue(QueueCounts.getDefaultInstance());
         }
-        return totals.setGroupId(lag.getGroupId())
+        return totals.setRecords(GroupLagQuery.UNKNOWN)
+                .setBehindMs(GroupLagQuery.UNKNOWN)
+                .setGroupId(lag.getGroupId())
                 .setState(lag.getState())
                 .setMembers(lag.getMembers())
                 .build();

@@ -5,11 +5,12 @@ import io.raftlog.model.Acl.ResourceType;
 import java.util.Optional;
 
 /**
- * An operation on the cluster, on topics or on groups (KIP-11), for {@link Security#check}.
+ * An operation on the cluster, or on topics, groups or transactional ids (KIP-11), for {@link Security#check} and {@link
+ * Security#allows}.
  *
  * <p>Immutable.
  *
- * @param name of the topic or the group; empty for the cluster, and for all resources of the type
+ * @param name of the resource; empty for the cluster, and for all resources of the type
  */
 public record AccessCheck(Operation operation, ResourceType type, Optional<String> name) {
     public static AccessCheck onCluster(Operation operation) {

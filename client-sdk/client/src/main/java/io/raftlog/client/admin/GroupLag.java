@@ -12,7 +12,8 @@ import java.util.OptionalLong;
  *
  * <p>Immutable.
  *
- * @param records the total lag in records; empty if the lag of any partition is unknown
+ * @param records the total lag in records; empty if the lag of any partition is unknown, or if the group reads a topic that
+ *     the caller may not describe
  * @param behind the largest time lag of any partition; empty if the time lag of a partition is unknown
  * @param caughtUpIn the estimated time to catch up at the current rate; empty if the group is not catching up or the
  *     rate is unknown

@@ -26,6 +26,12 @@ public interface Security {
      */
     CompletableFuture<Void> check(AccessCheck permission);
 
+    /**
+     * Whether this client has the permission. Unlike with {@link #check}, a missing one is no denial in the audit log. Lists
+     * leave out what the client may not describe, so this tells whether they are complete.
+     */
+    CompletableFuture<Boolean> allows(AccessCheck permission);
+
     default CompletableFuture<Void> createUser(String name, String password, Collection<Acl> acls) {
         return createUser(new User(name, ScramCredential.ofPassword(password)), acls, ChangeMode.APPLY);
     }

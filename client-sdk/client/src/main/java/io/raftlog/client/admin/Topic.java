@@ -36,7 +36,7 @@ public record Topic(
 
     /**
      * Whether the caller lacks the permission DescribeConfigs on this topic. Then {@link #configs} is empty, and {@link
-     * #effectiveConfigs} has only the settings on which producers and consumers act.
+     * #effectiveConfigs} has only the settings on which producers, consumers and health checks act.
      */
     public boolean hidesConfigs() {
         return effectiveConfigs.containsKey("max.message.bytes") && !effectiveConfigs.containsKey("retention.ms");

@@ -48,8 +48,11 @@ final class SecurityService {
                 (caller, request) -> CompletableFuture.completedFuture(status.whoAmI(caller)));
         endpoints.unary(
                 SecurityGrpc.getCheckAccessMethod(),
-                request -> List.of(valid(() -> permission(request))),
-                (caller, request) -> CompletableFuture.completedFuture(CheckAccessResponse.getDefaultInstance()));
+                request -> request.getQuiet() ? List.of() : List.of(valid(() -> permission(request))),
+                (caller, request) -> CompletableFuture.completedFuture(CheckAccessResponse.newBuilder()
+                        .setDenied(request.getQuiet()
+                                && !endpoints.api().view(caller).allows(valid(() -> permission(request))))
+                        .build()));
         endpoints.unary(
                 SecurityGrpc.getExplainAccessMethod(),
                 request -> List.of(DESCRIBE.cluster()),
@@ -136,7 +139,9 @@ final class SecurityService {
             case CLUSTER -> operation.cluster();
             case TOPIC -> request.hasResourceName() ? operation.topic(name) : operation.allTopics();
             case GROUP -> request.hasResourceName() ? operation.group(name) : operation.allGroups();
-            default -> throw new IllegalArgumentException("the resource must be the cluster, a topic or a group");
+            case TRANSACTIONAL_ID ->
+                request.hasResourceName() ? operation.transactionalId(name) : operation.allTransactionalIds();
+            default -> throw new IllegalArgumentException("the type of the resource is unknown");
         };
     }
 

@@ -18,6 +18,7 @@ import io.raftlog.client.admin.Security;
 import io.raftlog.client.admin.SecurityStatus;
 import io.raftlog.client.admin.User;
 import io.raftlog.client.admin.UserListing;
+import io.raftlog.client.internal.routing.CallFailedException;
 import io.raftlog.client.internal.routing.ClusterRouter;
 import io.raftlog.client.internal.routing.Failures;
 import io.raftlog.model.Acl;
@@ -27,11 +28,13 @@ import io.raftlog.model.QuotaEntity;
 import io.raftlog.model.ScramCredential;
 import io.raftlog.model.ScramMechanism;
 import io.raftlog.model.SecurityMode;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.AlterAclsRequest;
 import io.raftlog.protocol.v1.AlterQuotaRequest;
 import io.raftlog.protocol.v1.AlterUserRequest;
 import io.raftlog.protocol.v1.AlterUserResponse;
+import io.raftlog.protocol.v1.CheckAccessRequest;
 import io.raftlog.protocol.v1.CreateUserRequest;
 import io.raftlog.protocol.v1.DeleteUserRequest;
 import io.raftlog.protocol.v1.ExplainAccessRequest;
@@ -217,6 +220,30 @@ final class RoutedSecurity implements Security {
     @Override
     public CompletableFuture<Void> check(AccessCheck permission) {
         return done(router.checkAccess(permission.operation(), permission.type(), permission.name()));
+    }
+
+    @Override
+    public CompletableFuture<Boolean> allows(AccessCheck permission) {
+        var request = CheckAccessRequest.newBuilder()
+                .setOperation(convert(permission.operation(), io.raftlog.protocol.v1.Acl.Operation.class))
+                .setResourceType(convert(permission.type(), io.raftlog.protocol.v1.Acl.ResourceType.class))
+                .setQuiet(true);
+        permission.name().ifPresent(request::setResourceName);
+        return Failures.forApplications(
+                router.change(SecurityGrpc.getCheckAccessMethod(), request.build())
+                        .thenApply(response -> !response.getDenied())
+                        .exceptionallyCompose(this::allowsOnOldNode),
+                callbacks);
+    }
+
+    /** A node of 0.9.0 answers with a denial. It cannot check transactional ids, so only an unrestricted client has those. */
+    private CompletableFuture<Boolean> allowsOnOldNode(Throwable thrown) {
+        if (CallFailedException.isDenial(thrown)) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return CallFailedException.failureOf(thrown).code() == ErrorCode.INVALID_REQUEST
+                ? whoAmI().thenApply(me -> me.superuser() || me.mode() != SecurityMode.ENFORCE)
+                : CompletableFuture.failedFuture(thrown);
     }
 
     @Override
