@@ -14,6 +14,7 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
+import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.local.SecuredNodes;
 import java.io.IOException;
 import java.io.StringReader;
@@ -193,6 +194,75 @@ class SecurityCommandsTest {
                     .hasMessageContaining("acl add sdk alter topic orders");
             assertThatThrownBy(client.admin().describeTopic("orders")::join)
                     .hasMessageContaining("acl add sdk describe topic orders");
+        }
+    }
+
+    @Test
+    void aMonitorSeesADeadStandbyAndCanFollowTheAdviceOfEveryAlert() throws Exception {
+        admin.run("topic create standby -p 1 -c mirror.source=cluster/topic");
+        admin.run("consume orders -g watched -n 1");
+        admin.run("user create on-call --monitor --password-from password");
+        Operator monitor = user("on-call", PASSWORD);
+        List<String> advice = Pattern.compile("(?m)(?<=run: \"|; )raftlog ([^;\"]+)")
+                .matcher(admin.run("generate alerts"))
+                .results()
+                .map(command -> command.group(1)
+                        .replace("{{ $labels.group }}", "watched")
+                        .replace("{{ $labels.code }}", ErrorCode.NO_MAJORITY.label()))
+                .distinct()
+                .toList();
+
+        assertThat(advice).contains("mirror status", "cluster health");
+        for (String command : advice) {
+            TestStdio run = monitor.stdio();
+            ExitCode expected = command.equals("mirror status") ? ExitCode.CHECK_FAILED : ExitCode.OK;
+            assertThat(run.run(command.split(" ")))
+                    .as("%s: %s", command, run.stderr())
+                    .isEqualTo(expected.number());
+            assertThat(run.stderr()).as(command).doesNotContain("may not describe");
+        }
+        assertThat(monitor.fails(NOT_FOUND, "transaction describe none")).contains("is open or ending");
+        assertThat(monitor.fails(DENIED, "group config watched")).contains("describe-configs group watched");
+        admin.run("acl add on-call describe group raftlog-mirror --deny");
+        assertThat(monitor.fails(DENIED, "mirror status")).contains("raftlog-mirror");
+        admin.run("topic delete standby --yes");
+    }
+
+    @Test
+    void whatAUserMayNotSeeIsNotCalledAbsentOrFine() throws Exception {
+        admin.run("consume orders -g half-seen -n 1");
+        admin.run("user create narrow --group half-seen --password-from password");
+        admin.run("acl add narrow describe cluster");
+        Operator narrow = user("narrow", PASSWORD);
+
+        for (String list : List.of(
+                "topic list",
+                "partition list",
+                "cluster raft",
+                "group list -o json",
+                "group lag",
+                "group describe half-seen",
+                "transaction list")) {
+            TestStdio run = narrow.stdio();
+            assertThat(run.run(list.split(" ")))
+                    .as("%s: %s", list, run.stderr())
+                    .isZero();
+            assertThat(run.stderr()).as(list).contains("may not describe all").doesNotStartWith("no ");
+        }
+        assertThat(narrow.run("group lag half-seen")).contains("unknown");
+        assertThat(Files.readString(auditLog()))
+                .as("asking is no denial")
+                .doesNotContainPattern("\"denied\".*User:narrow");
+        assertThat(narrow.fails(DENIED, "cluster health")).contains("describe topic '*'");
+        assertThat(narrow.fails(DENIED, "mirror status"))
+                .contains("describe topic '*'")
+                .doesNotContain("no topic is mirrored");
+        narrow.fails(DENIED, "transaction describe other");
+    }
+
+    private Path auditLog() throws IOException {
+        try (Stream<Path> files = Files.find(folder, 3, (file, attributes) -> file.endsWith("audit.log"))) {
+            return files.findAny().orElseThrow();
         }
     }
 

@@ -6,10 +6,13 @@ import io.raftlog.client.admin.NodeNotice;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaStatus;
+import io.raftlog.client.admin.Security;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Severity;
+import io.raftlog.tools.admin.security.Visibility;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -22,6 +25,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -121,6 +125,15 @@ public record HealthView(
     public static HealthView unknown(String reason) {
         return new HealthView(
                 false, 0, 0, List.of(), List.of(), List.of(reason), List.of(), List.of(), new TreeMap<>(), List.of());
+    }
+
+    /** Returns this result, unless it is healthy and the user may not see all topics. Then the health is unknown. */
+    public CompletableFuture<HealthView> orUnknown(Security security) {
+        return healthy
+                ? Visibility.of(security, ResourceType.TOPIC)
+                        .thenApply(visibility ->
+                                visibility.caveat().map(HealthView::unknown).orElse(this))
+                : CompletableFuture.completedFuture(this);
     }
 
     /** Describes a node's readiness in a word or two. The node's notices have the details. */

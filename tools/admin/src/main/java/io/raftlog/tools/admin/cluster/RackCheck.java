@@ -113,7 +113,8 @@ final class RackCheck {
     private List<String> unknownLeaderRacks(Collection<String> racks) {
         SortedMap<String, List<String>> topicsByRack = new TreeMap<>();
         for (Topic topic : topics) {
-            for (String rack : new TreeSet<>(TopicConfigs.leaderRacks(topic.configs()))) {
+            for (String rack : new TreeSet<>(
+                    TopicConfigs.leaderRacks(topic.hidesConfigs() ? topic.effectiveConfigs() : topic.configs()))) {
                 if (!racks.contains(rack)) {
                     topicsByRack
                             .computeIfAbsent(rack, name -> new ArrayList<>())

@@ -67,6 +67,7 @@ public final class DeadJobs {
     private final RaftlogClient client;
     private final Selection selection;
     private final QueueCounts total;
+    private final boolean coversAll;
 
     /** The selected partitions that have dead records, or whose leader has not told. */
     private final List<GroupLag.Partition> partitions;
@@ -74,6 +75,7 @@ public final class DeadJobs {
     public DeadJobs(RaftlogClient client, GroupLag lag, Selection selection) {
         this.client = client;
         this.selection = selection;
+        this.coversAll = lag.records().isPresent();
         this.total = lag.queue()
                 .orElseThrow(() -> CommandFailure.failed(
                         "\"" + Names.printable(selection.queue())
@@ -91,6 +93,11 @@ public final class DeadJobs {
                 .queue()
                 .map(counts -> counts.dead() - counts.unlisted())
                 .orElse(0L);
+    }
+
+    /** False if the queue has a topic that the user may not describe, or a partition that does not respond. */
+    public boolean coversAll() {
+        return coversAll;
     }
 
     /** Tells of the dead records that can be neither read nor retried, if there are any. */

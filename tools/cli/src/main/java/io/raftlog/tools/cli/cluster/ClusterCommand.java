@@ -1,9 +1,11 @@
 package io.raftlog.tools.cli.cluster;
 
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.ReplicaMove;
 import io.raftlog.client.error.RaftlogException;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.cluster.HealthView;
 import io.raftlog.tools.admin.output.ExitCode;
@@ -62,7 +64,11 @@ public final class ClusterCommand {
     @Command(
             name = "health",
             description = "Check whether every node is ready and every partition has its leader and replicas.",
-            footer = {"", "Exit code 0 if healthy, 5 if not, 4 if no node responds."})
+            footer = {
+                "",
+                "Exit code 0 if healthy, 5 if not, 4 if no node responds.",
+                "6 if it looks healthy, but you may not describe all topics."
+            })
     static final class Health extends Subcommand {
         private static final long POLL_INTERVAL_MS = 200;
 
@@ -71,6 +77,11 @@ public final class ClusterCommand {
                 paramLabel = "DURATION",
                 description = "Wait up to this long for the cluster to become healthy.")
         Duration waitTimeout = Duration.ZERO;
+
+        @Override
+        protected List<AccessCheck> permissions() {
+            return List.of(AccessCheck.onCluster(Operation.DESCRIBE), AccessCheck.onAllTopics(Operation.DESCRIBE));
+        }
 
         @Override
         protected ExitCode run() throws Exception {
@@ -89,6 +100,10 @@ public final class ClusterCommand {
                 boolean last = System.nanoTime() >= deadline;
                 try {
                     HealthView health = HealthView.of(describeCluster(this), await(admin().listTopics()));
+                    if (health.healthy()) {
+                        // A hidden topic may have no leader.
+                        require(permissions());
+                    }
                     if (health.healthy() || last) {
                         return health;
                     }

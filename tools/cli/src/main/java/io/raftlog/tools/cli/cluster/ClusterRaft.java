@@ -4,6 +4,7 @@ import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.tools.admin.cluster.RaftGroup;
 import io.raftlog.tools.admin.cluster.ReportedGroups;
 import io.raftlog.tools.admin.output.ExitCode;
@@ -63,6 +64,9 @@ final class ClusterRaft extends Subcommand {
                 .filter(group -> topic == null || group.partition().isPresent())
                 .toList();
         output().print(groups.stream().map(GroupView::of).toList(), views -> lines(nodes, groups));
+        if (topic == null) {
+            sayIfPartial(visibility(ResourceType.TOPIC));
+        }
         return ExitCode.OK;
     }
 

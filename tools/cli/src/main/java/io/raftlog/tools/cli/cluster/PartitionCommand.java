@@ -5,6 +5,7 @@ import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaMove;
 import io.raftlog.client.admin.ReplicaTarget;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Table;
@@ -66,6 +67,7 @@ public final class PartitionCommand {
                         .forEach(partitions::add);
             }
             output().print(partitions, ListPartitions::lines);
+            sayIfPartial(visibility(ResourceType.TOPIC));
             if (placement.movesPaused()) {
                 say(MovingSubcommand.PAUSED);
             }

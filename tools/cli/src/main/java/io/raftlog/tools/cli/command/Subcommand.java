@@ -8,12 +8,14 @@ import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.common.Futures;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Output;
+import io.raftlog.tools.admin.security.Visibility;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalKeys;
 import java.io.BufferedReader;
@@ -161,6 +163,23 @@ public abstract class Subcommand implements Callable<Integer> {
         } else {
             output().print(rows, table);
         }
+    }
+
+    /** Prints a list that the nodes filter by the user's rules. If it may be incomplete, the caveat replaces {@code hint}. */
+    protected final <T> void printList(
+            List<T> rows, Function<List<T>, List<String>> table, String hint, Visibility visibility) {
+        printList(rows, table, visibility.caveat().isEmpty() ? hint : "nothing to show");
+        sayIfPartial(visibility);
+    }
+
+    /** Asks whether the user sees all resources of these types. */
+    public final Visibility visibility(ResourceType... types) throws ExecutionException, InterruptedException {
+        return await(Visibility.of(admin().security(), types));
+    }
+
+    /** Says on standard error what the output may lack. */
+    public final void sayIfPartial(Visibility visibility) {
+        visibility.caveat().ifPresent(this::say);
     }
 
     /**

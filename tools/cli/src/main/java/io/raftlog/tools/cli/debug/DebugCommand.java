@@ -186,7 +186,11 @@ public final class DebugCommand {
         private void addCluster(Bundle bundle, Callable<ClientConfig> cluster) {
             Callable<ClusterDescription> nodes = Bundle.shared(() -> query(cluster, Admin::describeCluster));
             Callable<List<Topic>> topics = Bundle.shared(() -> query(cluster, Admin::listTopics));
-            bundle.add("cluster/health.json", () -> Json.indented(HealthView.of(nodes.call(), topics.call())));
+            bundle.add("cluster/health.json", () -> {
+                HealthView health = HealthView.of(nodes.call(), topics.call());
+                return Json.indented(
+                        health.healthy() ? query(cluster, admin -> health.orUnknown(admin.security())) : health);
+            });
             bundle.add("cluster/nodes.json", () -> Json.indented(nodes.call()));
             bundle.add("cluster/topics.json", () -> Json.indented(topics.call()));
             bundle.add("cluster/groups.json", () -> Json.indented(query(cluster, Admin::listGroups)));

@@ -41,6 +41,7 @@ final class DeadSelection {
         GroupLag lag = GroupResponses.await(command, queue, command.admin().groupLag(queue));
         var jobs = new DeadJobs(client, lag, get());
         jobs.warning().ifPresent(command::say);
+        GroupResponses.sayIfPartial(command, lag);
         return jobs;
     }
 }

@@ -7,6 +7,7 @@ import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.GroupRebalance;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.model.Acl.Operation;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.group.GroupView;
@@ -49,7 +50,8 @@ public final class GroupCommand {
             printList(
                     groups,
                     ListGroups::table,
-                    "no groups yet; start a consumer in one:  raftlog consume TOPIC -g GROUP");
+                    "no groups yet; start a consumer in one:  raftlog consume TOPIC -g GROUP",
+                    visibility(ResourceType.GROUP));
             return ExitCode.OK;
         }
 
@@ -78,6 +80,7 @@ public final class GroupCommand {
             GroupView view =
                     GroupView.of(GroupResponses.await(this, group, described), GroupResponses.await(this, group, lag));
             output().print(view, GroupView::lines);
+            GroupResponses.sayIfPartial(this, await(lag));
             return ExitCode.OK;
         }
     }
@@ -98,6 +101,9 @@ public final class GroupCommand {
                     this::table,
                     "no running members; start one:  "
                             + ShellCommand.of("consume", "TOPIC").with("-g", group));
+            if (!members.isEmpty()) {
+                sayIfPartial(visibility(ResourceType.TOPIC));
+            }
             return ExitCode.OK;
         }
 

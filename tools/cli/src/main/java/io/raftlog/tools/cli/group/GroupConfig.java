@@ -1,6 +1,8 @@
 package io.raftlog.tools.cli.group;
 
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Copies;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import java.util.HashMap;
@@ -36,6 +38,12 @@ final class GroupConfig extends ChangingSubcommand {
             await(copies.alterGroupConfigs(group, set, Set.copyOf(unset)));
         }
         Map<String, String> configs = new TreeMap<>(await(copies.groupConfigs()).getOrDefault(group, Map.of()));
+        if (configs.isEmpty()) {
+            // The list also lacks the settings that the user may not see.
+            require(List.of(
+                    AccessCheck.onGroup(Operation.DESCRIBE, group),
+                    AccessCheck.onGroup(Operation.DESCRIBE_CONFIGS, group)));
+        }
         output().print(
                         configs,
                         all -> all.isEmpty()

@@ -46,7 +46,7 @@ final class GroupDead extends Subcommand {
                         job -> dead.add(
                                 new Dead(RecordPrinter.Envelope.of(job.record()), job.deliveries(), job.reason())))
                 .isPresent();
-        printList(dead, GroupDead::table, "no dead records");
+        printList(dead, GroupDead::table, jobs.coversAll() ? "no dead records" : "nothing to show");
         if (total > dead.size()) {
             say(Units.count(total - dead.size())
                     + (hasMore

@@ -2,6 +2,7 @@ package io.raftlog.tools.cli.group;
 
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupLagListing;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.group.Groups;
 import io.raftlog.tools.admin.output.ExitCode;
@@ -31,9 +32,11 @@ final class GroupLagCommand extends Subcommand {
         if (group != null) {
             GroupLag lag = GroupResponses.await(this, group, admin().groupLag(group));
             output().print(lag, GroupLagCommand::ofOne);
+            GroupResponses.sayIfPartial(this, lag);
             return ExitCode.OK;
         }
         output().print(await(admin().listGroupLags()), GroupLagCommand::ofAll);
+        sayIfPartial(visibility(ResourceType.GROUP, ResourceType.TOPIC));
         return ExitCode.OK;
     }
 

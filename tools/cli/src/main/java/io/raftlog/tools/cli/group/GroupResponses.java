@@ -1,8 +1,10 @@
 package io.raftlog.tools.cli.group;
 
+import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.metadata.DidYouMean;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -31,6 +33,13 @@ final class GroupResponses {
                         command.bootstrapServers());
             }
             throw e;
+        }
+    }
+
+    /** Says if the lag may be unknown because the group reads a hidden topic. */
+    static void sayIfPartial(Subcommand command, GroupLag lag) throws Exception {
+        if (lag.records().isEmpty()) {
+            command.sayIfPartial(command.visibility(ResourceType.TOPIC));
         }
     }
 

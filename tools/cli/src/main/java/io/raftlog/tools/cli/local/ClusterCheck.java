@@ -70,7 +70,9 @@ final class ClusterCheck {
         try (RaftlogClient client = RaftlogClient.connect(withLogin())) {
             var cluster = client.admin().describeCluster();
             var topics = client.admin().listTopics();
-            return HealthView.of(cluster.join(), topics.join());
+            return HealthView.of(cluster.join(), topics.join())
+                    .orUnknown(client.admin().security())
+                    .join();
         }
     }
 

@@ -1,6 +1,10 @@
 package io.raftlog.tools.cli.mirror;
 
+import io.raftlog.client.admin.AccessCheck;
+import io.raftlog.model.Acl.Operation;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.MirrorLag;
+import io.raftlog.model.MirrorReport;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Table;
@@ -16,9 +20,20 @@ import picocli.CommandLine.Command;
 @Command(
         name = "status",
         description = "Show how far the mirrored topics are behind. It needs neither the source nor a running mirror.",
-        footer = {"", "Exit code 5 if a partition has stopped, or if no mirror has reported in the last 20 s."})
+        footer = {
+            "",
+            "Exit code 5 if a partition has stopped, or if no mirror has reported in the last 20 s.",
+            "Otherwise 6 if you may not describe all topics."
+        })
 final class MirrorStatusCommand extends Subcommand {
     private static final int MAX_PROBLEMS = 20;
+
+    @Override
+    protected List<AccessCheck> permissions() {
+        return List.of(
+                AccessCheck.onAllTopics(Operation.DESCRIBE),
+                AccessCheck.onGroup(Operation.DESCRIBE, MirrorReport.GROUP));
+    }
 
     @Override
     protected ExitCode run() throws Exception {
@@ -27,8 +42,13 @@ final class MirrorStatusCommand extends Subcommand {
         printList(
                 lags,
                 MirrorStatusCommand::lines,
-                "no topic is mirrored; begin with:  raftlog mirror --from kafka1:9092");
-        return lags.stream().allMatch(lag -> lag.running() && lag.stopped() == 0) ? ExitCode.OK : ExitCode.CHECK_FAILED;
+                "no topic is mirrored; begin with:  raftlog mirror --from kafka1:9092",
+                visibility(ResourceType.TOPIC));
+        if (lags.stream().anyMatch(lag -> !lag.running() || lag.stopped() > 0)) {
+            return ExitCode.CHECK_FAILED;
+        }
+        require(List.of(AccessCheck.onAllTopics(Operation.DESCRIBE)));
+        return ExitCode.OK;
     }
 
     static List<String> lines(List<MirrorLag> lags) {

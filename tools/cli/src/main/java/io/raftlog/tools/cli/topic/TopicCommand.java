@@ -9,6 +9,7 @@ import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicChange;
 import io.raftlog.client.admin.TopicDescription;
 import io.raftlog.model.Acl.Operation;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.Units;
@@ -56,6 +57,13 @@ public final class TopicCommand {
                         !topic.hidesConfigs() && !topic.effectiveConfigs().containsKey(key))
                 .map(key -> key + " is stored, but has no effect; see why:  raftlog config explain " + key)
                 .toList();
+    }
+
+    /** In JSON, hidden settings look like none. */
+    private static void sayIfConfigsHidden(Subcommand command, List<Topic> topics) {
+        if (topics.stream().anyMatch(Topic::hidesConfigs)) {
+            command.say("settings are hidden: they need the permission describe-configs on the topic");
+        }
     }
 
     @Command(name = "create", description = "Create a topic.")
@@ -113,7 +121,14 @@ public final class TopicCommand {
         @Override
         protected ExitCode run() throws Exception {
             List<Topic> topics = await(admin().listTopics());
-            printList(topics, this::table, "no topics yet; create one:  raftlog topic create orders");
+            printList(
+                    topics,
+                    this::table,
+                    "no topics yet; create one:  raftlog topic create orders",
+                    visibility(ResourceType.TOPIC));
+            if (output().isWide() || !global().output.isText()) {
+                sayIfConfigsHidden(this, topics);
+            }
             return ExitCode.OK;
         }
 
@@ -135,7 +150,7 @@ public final class TopicCommand {
                                     .map(at -> at.truncatedTo(ChronoUnit.SECONDS))
                                     .orElse(null),
                             topic.id(),
-                            topic.configs());
+                            topic.hidesConfigs() ? "hidden" : topic.configs());
                 } else {
                     table.row(topic.name(), topic.partitions().size(), topic.replicationFactor(), leaderless);
                 }
@@ -156,6 +171,9 @@ public final class TopicCommand {
             TopicDescription description = await(admin().describeTopic(topic));
             TopicDescriptionView view = TopicDescriptionView.of(description, FutureRecord.of(client(), description));
             output().print(view, TopicDescriptionView::lines);
+            if (!global().output.isText()) {
+                sayIfConfigsHidden(this, List.of(description.topic()));
+            }
             for (LongTransaction transaction : LongTransaction.of(this, topic)) {
                 transaction.lines().forEach(this::print);
             }

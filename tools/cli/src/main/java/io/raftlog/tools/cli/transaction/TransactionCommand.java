@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.transaction;
 import io.raftlog.client.admin.GroupDescription;
 import io.raftlog.client.admin.TransactionListing;
 import io.raftlog.client.error.RefusedException;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
@@ -32,7 +33,11 @@ public final class TransactionCommand {
             List<TransactionView> open = await(admin().listTransactions()).stream()
                     .map(TransactionView::of)
                     .toList();
-            printList(open, ListTransactions::table, "no transaction is open");
+            printList(
+                    open,
+                    ListTransactions::table,
+                    "no transaction is open",
+                    visibility(ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID));
             return ExitCode.OK;
         }
 
@@ -61,13 +66,19 @@ public final class TransactionCommand {
         }
 
         static TransactionListing find(Subcommand command, String id) throws Exception {
-            return command.await(command.admin().listTransactions()).stream()
+            Optional<TransactionListing> found = command.await(command.admin().listTransactions()).stream()
                     .filter(listed -> listed.id().equals(id))
-                    .findFirst()
-                    .orElseThrow(() -> CommandFailure.of(
-                            ErrorCode.NOT_FOUND,
-                            "no transaction of \"" + id + "\" is open or ending",
-                            "list them:  raftlog transaction list"));
+                    .findFirst();
+            if (found.isPresent()) {
+                return found.get();
+            }
+            Optional<String> caveat = command.visibility(ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID)
+                    .caveat();
+            throw CommandFailure.of(
+                    caveat.isEmpty() ? ErrorCode.NOT_FOUND : ErrorCode.NOT_AUTHORIZED,
+                    "no transaction of \"" + id + "\" is "
+                            + caveat.map(why -> "listed, but " + why).orElse("open or ending"),
+                    "list them:  raftlog transaction list");
         }
 
         private Optional<GroupDescription.Member> member(TransactionListing found) throws Exception {
