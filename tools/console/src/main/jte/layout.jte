@@ -13,7 +13,7 @@
   <script src="/assets/htmx.js"></script>
   <script src="/assets/console.js"></script>
 </head>
-<body hx-ext="morph" data-logged-in="${!layout.user().isEmpty()}">
+<body hx-ext="morph">
   <a class="skip" href="#main">Skip to the content</a>
   <aside class="sidebar">
     <a class="brand" href="/"><img src="/assets/logo.svg" alt="" width="26" height="26">raftlog</a>
@@ -50,6 +50,9 @@
     <p id="stale" class="callout warn" role="status" hidden></p>
     @if(!layout.peers().isEmpty())
       <p id="peers" class="muted">Another node may know more:@for(Response.Link peer : layout.peers()) <a href="${peer.href()}">${peer.text()}</a>@endfor</p>
+    @endif
+    @if(!layout.caveat().isEmpty())
+      <p class="callout">A partial view: ${layout.caveat()}.</p>
     @endif
     @if(!layout.message().isEmpty())
       <p class="callout ok" role="status">${layout.message()}</p>

@@ -10,11 +10,13 @@
   @if(cluster.denied())
     <div class="callout"><p>The status of the nodes needs the permission Describe on the cluster. <a href="/topics">Your topics</a> do not.</p></div>
   @else
-    <div class="callout ${health.healthy() ? "ok" : "bad"}">
-      @if(health.healthy())
+    <div class="callout ${!health.healthy() ? "bad" : cluster.allTopics() ? "ok" : ""}">
+      @if(health.healthy() && !cluster.allTopics())
+        <p><strong>Health unknown.</strong> Every node is ready, but topics that are not shown here may have a problem.</p>
+      @elseif(health.healthy())
         <p><strong>Healthy.</strong> Every node is ready, and every partition has a leader and all its replicas.</p>
       @else
-        <p><strong>Not healthy.</strong> ${health.leaderless().isEmpty() ? "Every partition still accepts records." : "Some partitions accept no records."} <a href="/raft">See the Raft groups</a></p>
+        <p><strong>Not healthy.</strong> ${!health.leaderless().isEmpty() ? "Some partitions accept no records." : cluster.allTopics() ? "Every partition still accepts records." : ""} <a href="/raft">See the Raft groups</a></p>
         <ul>@for(String reason : health.reasons())<li>${reason}</li>@endfor</ul>
       @endif
     </div>
@@ -59,7 +61,12 @@
       </section>
     </div>
   @endif
-  @if(!view.mirrors().isEmpty())
+  @if(view.mirrorFailure().isPresent())
+    <section class="card">
+      <h2>Mirrored topics</h2>
+      @template.parts.report(view.mirrorFailure().get())
+    </section>
+  @elseif(!view.mirrors().isEmpty())
     <section class="card">
       <h2>Mirrored topics <span class="muted">${Units.count(view.mirrors().size())}</span></h2>
       <div class="scroll"><table>
@@ -84,7 +91,7 @@
     <section class="card">
       <h2>Busiest topics <a href="/topics">All topics</a></h2>
       @if(cluster.topics().isEmpty())
-        <div class="empty"><p>There is no topic yet.</p>@template.parts.hidden()@template.parts.command("raftlog topic create orders")</div>
+        <div class="empty"><p>No topic to show.</p>@template.parts.command("raftlog topic create orders")</div>
       @else
         <div class="scroll"><table>
           <thead><tr><th>Topic</th><th class="num">Records/s</th><th class="num">Size</th></tr></thead>

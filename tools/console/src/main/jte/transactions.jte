@@ -6,8 +6,7 @@
 <div id="transactions" class="stack" hx-swap-oob="morph">
   @if(view.paging().total() == 0)
     <div class="card empty">
-      <p><strong>No transaction is open.</strong></p>
-      @template.parts.hidden()
+      <p><strong>No open transaction to show.</strong></p>
       <p>An open transaction appears here, because readers of its partitions wait until it ends.</p>
     </div>
   @else

@@ -10,9 +10,9 @@
   @if(groups.isEmpty())
     @template.groups.waiting(lags)
   @elseif(groups.get().isEmpty())
-    <div class="empty"><p>There is no consumer group yet.</p>@template.parts.hidden()@template.parts.command("raftlog consume orders -g billing")</div>
+    <div class="empty"><p>No consumer group to show.</p>@template.parts.command("raftlog consume orders -g billing")</div>
   @elseif(rows.isEmpty())
-    <div class="empty"><p>Every group has caught up.</p></div>
+    <div class="empty"><p>No group with lag to show.</p></div>
   @else
     @template.groups.table(rows)
   @endif

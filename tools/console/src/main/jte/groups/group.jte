@@ -43,7 +43,7 @@
       @if(view.chart().isPresent())
         @template.parts.chart(view.chart().get())
       @else
-        <div class="empty"><p>The lag is unknown, because the leader of a partition does not respond.</p></div>
+        <div class="empty"><p>The lag is unknown, because the leader of a partition does not respond, or a topic is hidden from you.</p></div>
       @endif
     </section>
     <section class="card">
@@ -61,7 +61,7 @@
   <section class="card">
     <h2>Partitions @if(group.partitions().size() > Paging.PAGE_SIZE)<span class="muted">the largest lag first</span>@endif</h2>
     @if(group.partitions().isEmpty())
-      <div class="empty"><p>The group reads no partition.</p></div>
+      <div class="empty"><p>No partition to show for this group.</p></div>
     @elseif(queue != null)
       <div class="scroll"><table>
         <thead><tr><th>Partition</th><th class="num">Waiting</th><th class="num">In flight</th><th class="num">Delayed</th><th class="num">Dead</th><th class="num">Oldest</th><th class="gap">State</th></tr></thead>

@@ -20,8 +20,7 @@
       @if(!view.filter().isEmpty() || !view.topic().isEmpty())
         <p>No group matches. <a href="/groups">Show all groups</a></p>
       @else
-        <p>There is no consumer group yet. A group appears when its first consumer starts.</p>
-        @template.parts.hidden()
+        <p>No consumer group to show. A group appears when its first consumer starts.</p>
         @template.parts.command("raftlog consume orders -g billing")
       @endif
     </div>

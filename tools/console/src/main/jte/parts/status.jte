@@ -9,7 +9,8 @@
     <span class="muted wide-only">${cluster.get().clusterId()}</span>
     @if(!cluster.get().denied())
       !{HealthView health = cluster.get().health();}
-      <span class="badge ${health.healthy() ? "ok" : "bad"}">${health.healthy() ? "Healthy" : "Not healthy"} · ${health.nodesReady()}/${health.nodes()} nodes</span>
+      !{boolean all = cluster.get().allTopics();}
+      <span class="badge ${!health.healthy() ? "bad" : all ? "ok" : ""}">${!health.healthy() ? "Not healthy" : all ? "Healthy" : "Health unknown"} · ${health.nodesReady()}/${health.nodes()} nodes</span>
     @endif
   @endif
 </a>

@@ -8,7 +8,7 @@
 <section class="card">
   <h2>${Units.count(view.count())} dead <span class="muted">rejected by a worker, or at the delivery limit</span></h2>
   @if(view.rows().isEmpty())
-    <div class="empty"><p>${view.count() == 0 ? "The queue has no dead records." : "The records of this page are retried, compacted or aborted."}</p></div>
+    <div class="empty"><p>${view.count() == 0 ? "No dead records to show." : "The records of this page are retried, compacted or aborted."}</p></div>
   @else
     <div class="scroll"><table>
       <thead><tr><th>Time</th><th>Partition</th><th class="num">Offset</th><th class="num">Deliveries</th><th class="gap">Reason</th><th>Key</th><th>Value</th>@if(view.mayRetry())<th>Action</th>@endif</tr></thead>

@@ -26,8 +26,7 @@
   @if(view.paging().total() == 0)
     <div class="empty">
       @if(view.filter().isEmpty())
-        <p>There is no topic yet.</p>
-        @template.parts.hidden()
+        <p>No topic to show.</p>
         @template.parts.command("raftlog topic create orders")
       @else
         <p>No topic matches. <a href="/topics">Show all topics</a></p>

@@ -63,7 +63,7 @@
       @if(groups == null)
         @template.groups.waiting(view.lags())
       @elseif(groups.isEmpty())
-        <div class="empty"><p>No group reads this topic.</p>@template.parts.command(ShellCommand.of("consume", topic.name()).with("-g", "billing").toString())</div>
+        <div class="empty"><p>No group to show for this topic.</p>@template.parts.command(ShellCommand.of("consume", topic.name()).with("-g", "billing").toString())</div>
       @else
         @template.groups.table(groups.subList(0, Math.min(maxGroups, groups.size())))
       @endif

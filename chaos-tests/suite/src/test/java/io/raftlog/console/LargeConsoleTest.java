@@ -40,7 +40,7 @@ class LargeConsoleTest {
                         .isLessThan(MAX_ELEMENTS);
             }
             console.open("/");
-            browser.awaitText("main", "Every group has caught up");
+            browser.awaitText("main", "No group with lag to show");
             assertFinds(console, "/raft", "1,001", topic(TOPICS - 1));
             assertFinds(console, "/topics", "1,000", topic(TOPICS - 1));
             assertFinds(console, "/groups", "10,000", group(GROUPS - 1));

@@ -423,7 +423,7 @@ class TopicAndGroupPagesTest {
             assertThat(first.submit().body()).contains(OUTDATED);
             PlanForm.of(console, abort).apply();
 
-            eventually().untilAsserted(() -> assertThat(text("/transactions")).contains("No transaction is open"));
+            eventually().untilAsserted(() -> assertThat(text("/transactions")).contains("No open transaction to show"));
         } finally {
             producer.close(Duration.ZERO);
         }

@@ -129,6 +129,22 @@ class SecuredConsoleTest {
     }
 
     @Test
+    void whatAUserMayNotSeeIsNotCalledAbsentOrHealthy() throws Exception {
+        Acl status = Acl.allow(
+                "ops", Acl.Operation.DESCRIBE, Acl.ResourceType.CLUSTER, Acl.CLUSTER_NAME, Acl.PatternType.LITERAL);
+        admin.admin().security().createUser("ops", PASSWORD, List.of(status)).get();
+        String ops = cookieOf("ops");
+
+        TestCluster.eventually()
+                .untilAsserted(() -> assertThat(page("/", ops))
+                        .contains("Health unknown", "A partial view")
+                        .doesNotContain("Healthy"));
+        for (String list : List.of("/topics", "/groups", "/transactions", "/raft")) {
+            assertThat(page(list, ops)).as(list).contains("may not describe all topics or groups or transactional ids");
+        }
+    }
+
+    @Test
     void stalledHandshakesDoNotStopAConsoleWithTls() throws Exception {
         SSLContext tls = SSLContext.getInstance("TLS");
         KeyStore authorities = KeyStore.getInstance("JKS");

@@ -135,6 +135,7 @@ class RaftPictureProperties {
                                 new ClusterSnapshot.Reading(node.member(), Optional.of(node.status()), Duration.ZERO))
                         .toList(),
                 topics,
+                true,
                 Optional.empty(),
                 Rates.NONE,
                 false));

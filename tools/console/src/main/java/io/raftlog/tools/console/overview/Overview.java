@@ -5,6 +5,7 @@ import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.MirrorLag;
 import io.raftlog.tools.admin.cluster.HealthView;
+import io.raftlog.tools.admin.output.ErrorReport;
 import io.raftlog.tools.console.watch.ClusterSnapshot;
 import io.raftlog.tools.console.watch.GroupLags;
 import io.raftlog.tools.console.web.Chart;
@@ -16,6 +17,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -23,9 +25,15 @@ import java.util.stream.Collectors;
  *
  * @param bytes the size of each topic on its leaders
  * @param mirrors the mirrored topics, the worst first
+ * @param mirrorFailure why {@code mirrors} is unknown, if it is
  */
 public record Overview(
-        ClusterSnapshot cluster, HealthView health, Map<String, Long> bytes, GroupLags lags, List<MirrorLag> mirrors) {
+        ClusterSnapshot cluster,
+        HealthView health,
+        Map<String, Long> bytes,
+        GroupLags lags,
+        List<MirrorLag> mirrors,
+        Optional<ErrorReport> mirrorFailure) {
     public static final int MAX_ROWS = 6;
 
     public static Section section() {
@@ -43,7 +51,8 @@ public record Overview(
                 cluster.health(),
                 bytes,
                 request.watch().groupLags(),
-                request.watch().mirrors());
+                request.watch().mirrors(),
+                request.watch().mirrorFailure());
         return Response.page("Overview", "overview.jte", view, "raftlog cluster health")
                 .every(Duration.ofSeconds(1));
     }

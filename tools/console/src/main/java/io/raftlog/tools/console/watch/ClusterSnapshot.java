@@ -26,6 +26,7 @@ import java.util.stream.Collectors;
  *
  * @param nodes ordered by id
  * @param topics those that the user may describe; a few seconds old
+ * @param allTopics whether {@code topics} is known to leave none out
  * @param placement empty if the call has never succeeded
  * @param denied whether the user lacks Describe on the cluster, so that no node has a status
  */
@@ -34,6 +35,7 @@ public record ClusterSnapshot(
         String clusterId,
         List<Reading> nodes,
         List<Topic> topics,
+        boolean allTopics,
         Optional<PlacementDescription> placement,
         Rates rates,
         boolean denied) {

@@ -7,13 +7,16 @@ import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaStatus;
+import io.raftlog.client.admin.Security;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RaftlogException;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.MirrorLag;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.ErrorReport;
+import io.raftlog.tools.admin.security.Visibility;
 import io.raftlog.tools.admin.topic.MirrorStatus;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -66,6 +69,7 @@ public final class ClusterWatch {
     private final Poll<PlacementDescription> placement;
     private final Poll<List<GroupLagListing>> groupLags;
     private final Poll<List<MirrorLag>> mirrors;
+    private final Poll<Visibility> visibility;
     private final Series series = new Series();
     private final Map<NodeAddress, Poll<NodeStatus>> statuses = new ConcurrentHashMap<>();
     private final AtomicReference<Rates> rates = new AtomicReference<>(Rates.NONE);
@@ -79,6 +83,11 @@ public final class ClusterWatch {
         this.groupLags = new Poll<>(admin::listGroupLags, LAG_INTERVAL, clock);
         this.mirrors = new Poll<>(
                 () -> MirrorStatus.of(admin, topics.last().value().orElse(List.of()), clock), METADATA_INTERVAL, clock);
+        Security security = admin.security();
+        this.visibility = new Poll<>(
+                () -> Visibility.of(security, ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID),
+                MEMBERS_INTERVAL,
+                clock);
         this.placement = new Poll<>(() -> admin.placement().describe(), METADATA_INTERVAL, clock);
     }
 
@@ -96,6 +105,7 @@ public final class ClusterWatch {
                 .value()
                 .orElseThrow(() -> new CompletionException(members.last().failure()));
         List<Poll<?>> polls = refresh(cluster);
+        awaitVisibility();
         for (Poll<?> poll : polls) {
             Poll.State<?> last = poll.last();
             boolean recent = last.value().isPresent() && last.age().compareTo(RECENT) < 0;
@@ -178,6 +188,30 @@ public final class ClusterWatch {
                 .toList();
     }
 
+    /** Why the last call for {@link #mirrors} has failed, if it has. */
+    public Optional<ErrorReport> mirrorFailure() {
+        return Optional.ofNullable(mirrors.last().failure()).map(ErrorReport::of);
+    }
+
+    /** Says what the user's pages may leave out; empty if nothing, or if the cluster has never told. */
+    public Optional<String> caveat() {
+        try {
+            awaitVisibility();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return visibility.last().value().flatMap(Visibility::caveat);
+    }
+
+    /** Waits only for the first response, and for at most 1.5 s. */
+    private void awaitVisibility() throws InterruptedException {
+        CompletableFuture<?> call = visibility.refresh();
+        Poll.State<Visibility> last = visibility.last();
+        if (last.value().isEmpty() && last.failure() == null) {
+            await(call, MAX_WAIT.minus(last.waiting()));
+        }
+    }
+
     public Series series() {
         return series;
     }
@@ -190,6 +224,7 @@ public final class ClusterWatch {
         List<Poll<?>> polls = new ArrayList<>(List.of(topics, placement));
         cluster.nodes().forEach(node -> polls.add(status(node.address())));
         members.refresh();
+        visibility.refresh();
         polls.forEach(Poll::refresh);
         return polls;
     }
@@ -214,11 +249,18 @@ public final class ClusterWatch {
                 .flatMap(node -> node.node().status().stream())
                 .flatMap(status -> status.replicas().stream())
                 .toList();
+        Optional<List<Topic>> listed = topics.last().value();
         return new ClusterSnapshot(
                 clock.instant(),
                 cluster.clusterId(),
                 nodes,
-                topics.last().value().orElse(List.of()),
+                listed.orElse(List.of()),
+                listed.isPresent()
+                        && visibility
+                                .last()
+                                .value()
+                                .filter(sees -> sees.showsAll(ResourceType.TOPIC))
+                                .isPresent(),
                 placement.last().value(),
                 rates.updateAndGet(before -> before.after(clock.instant(), responses)),
                 statuses.values().stream().anyMatch(poll -> poll.last().failedWith(ErrorCode.NOT_AUTHORIZED)));

@@ -352,6 +352,9 @@ public final class Exchange {
                 Optional.ofNullable(session).flatMap(known -> known.watch().snapshotNow()),
                 session == null ? "" : session.user(),
                 site.settings().access(),
+                Optional.ofNullable(session)
+                        .flatMap(known -> known.watch().caveat())
+                        .orElse(""),
                 message.map(Exchange::decodeMessage).orElse(""),
                 url,
                 showsNavigation ? peers() : List.of());

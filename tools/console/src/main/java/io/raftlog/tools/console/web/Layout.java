@@ -11,6 +11,7 @@ import java.util.Optional;
  * @param sections the navigation; empty before a login
  * @param cluster empty if it is not known yet; the page then asks for it at once
  * @param user empty without a login
+ * @param caveat what the user's rules may leave out of any page; may be empty
  * @param message what the last change did; may be empty
  * @param url the path and query to poll
  * @param peers this page on other nodes' consoles. The style sheet shows them while the page is stale or the cluster unhealthy
@@ -22,6 +23,7 @@ public record Layout(
         Optional<ClusterSnapshot> cluster,
         String user,
         Access access,
+        String caveat,
         String message,
         String url,
         List<Response.Link> peers) {

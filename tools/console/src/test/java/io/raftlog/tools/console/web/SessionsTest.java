@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
+import io.raftlog.client.admin.Security;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -22,7 +23,7 @@ class SessionsTest {
 
     private RaftlogClient connect() {
         open.incrementAndGet();
-        Class<?>[] types = {RaftlogClient.class, Admin.class};
+        Class<?>[] types = {RaftlogClient.class, Admin.class, Security.class};
         return (RaftlogClient) Proxy.newProxyInstance(
                 getClass().getClassLoader(), types, (proxy, method, arguments) -> switch (method.getName()) {
                     case "close" -> open.decrementAndGet();

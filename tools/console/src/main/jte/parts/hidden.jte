@@ -1,1 +1,0 @@
-<p class="logged-in-only">Lists leave out what your user may not describe.</p>
