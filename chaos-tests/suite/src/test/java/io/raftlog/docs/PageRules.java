@@ -122,6 +122,12 @@ class PageRules {
         for (Path source : sources()) {
             matches(DECLARATION, source).forEach(declaration -> known.add(declaration.group(1)));
         }
+        // Alerts are named like classes.
+        Pattern.compile("- alert: (\\w+)")
+                .matcher(Repository.read(
+                        "tools/cli/src/main/resources/io/raftlog/tools/cli/monitoring/raftlog-alerts.yml"))
+                .results()
+                .forEach(alert -> known.add(alert.group(1)));
 
         List<String> unknown = new ArrayList<>();
         for (Path page : Repository.files("/", ".md")) {
