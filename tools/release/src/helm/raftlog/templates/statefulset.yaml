@@ -152,9 +152,6 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
           lifecycle:
-            # A rolling update ignores the disruption budget, and deletes a pod while one with a lower ordinal is down.
-            # So a ready node keeps serving until all others are ready. The cluster's health would not do, because it
-            # fails during an update that adds a listener.
             preStop:
               exec:
                 command:
@@ -162,14 +159,11 @@ spec:
                   - {{ int .Values.rollout.healthTimeoutSeconds | quote }}
                   - sh
                   - -c
-                  - |
-                    is_ready() { wget -q -T 5 -O /dev/null "http://$1:9480/health/ready"; }
-                    all_ready() {
-                      for id in $(seq "$(cat /etc/raftlog/chart/replicas)"); do
-                        is_ready "{{ $name }}-$id.{{ $domain }}" || return 1
-                      done
-                    }
-                    while is_ready 127.0.0.1 && ! all_ready; do sleep 1; done
+                  - | {{- .Files.Get "files/pre-stop.sh" | trim | nindent 20 }}
+                  - pre-stop
+                  - {{ $name | quote }}
+                  - {{ $domain | quote }}
+                  - /etc/raftlog/chart/replicas
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false
