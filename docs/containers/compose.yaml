@@ -9,7 +9,7 @@ x-node: &node
   depends_on:
     keys: {condition: service_completed_successfully}
   healthcheck:
-    test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:9480/health/ready"]
+    test: [CMD, wget, -q, -Y, "off", -O, /dev/null, "http://127.0.0.1:9480/health/ready"]
     interval: 5s
     start_period: 5m
 
