@@ -37,6 +37,24 @@ class ServiceTest {
     }
 
     @Test
+    void thePackageInstallsAndMaintainsEveryUnit() throws IOException {
+        Path release = Path.of("../release");
+        List<String> units;
+        try (Stream<Path> files = Files.list(release.resolve("src/systemd"))) {
+            units = files.map(file -> file.getFileName().toString().replace(".service", ""))
+                    .toList();
+        }
+
+        assertThat(units).contains("raftlog", "raftlog-mirror").allSatisfy(unit -> {
+            assertThat(release.resolve("pom.xml")).content().contains("/lib/systemd/system/" + unit + ".service");
+            assertThat(List.of("postinst", "prerm", "postrm"))
+                    .allSatisfy(script -> assertThat(release.resolve("src/deb").resolve(script))
+                            .content()
+                            .containsPattern("(for unit in|reset-failed)[a-z -]* " + unit + "[ ;]"));
+        });
+    }
+
+    @Test
     void onlyAFullOrFailingDiskIsWorthARestart() {
         assertThat(List.of(
                         ErrorCode.CONFIG_BROKEN,
