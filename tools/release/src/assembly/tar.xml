@@ -15,6 +15,7 @@
         <exclude>*.jsa</exclude>
         <exclude>.archives.*/**</exclude>
         <exclude>built</exclude>
+        <exclude>plugins/**</exclude>
       </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>

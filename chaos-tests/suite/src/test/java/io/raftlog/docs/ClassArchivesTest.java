@@ -46,6 +46,11 @@ class ClassArchivesTest {
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(printed.toFile());
         builder.environment().put("RAFTLOG_JAVA_OPTS", "-Xlog:class+load");
+        // A plugin's jar extends the class path with which the archive was dumped.
+        builder.environment()
+                .put(
+                        "RAFTLOG_PLUGINS",
+                        LoginPlugin.writeJar(folder).resolveSibling(".").toString());
         Process process = builder.start();
         assertThat(process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
         assertThat(process.exitValue()).as(Files.readString(printed)).isZero();

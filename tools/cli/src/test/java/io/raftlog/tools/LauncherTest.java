@@ -104,6 +104,27 @@ class LauncherTest {
     }
 
     @Test
+    void pluginsComeLastOnTheClassPathOfCommandsOnly() throws Exception {
+        Path plugins = Files.createDirectory(dist.resolve("plugins")).toRealPath();
+        Path login = Files.createFile(plugins.resolve("a login.jar"));
+        Files.createFile(plugins.resolve("notes.txt"));
+        String cli = dist.toRealPath().resolve("lib/raftlog-cli-0.jar").toString();
+
+        assertThat(run(dist.resolve("bin/raftlog"), "mirror").out().lines()).containsSequence("-cp", cli + ":" + login);
+        assertThat(run(dist.resolve("bin/raftlog"), "server", "start").out().lines())
+                .containsSequence("-cp", cli);
+
+        Path elsewhere = folder.resolve("elsewhere");
+        variables.put("RAFTLOG_PLUGINS", elsewhere.toString());
+        assertThat(run(dist.resolve("bin/raftlog"), "mirror").err())
+                .contains("no directory " + elsewhere, "RAFTLOG_PLUGINS");
+
+        Files.move(plugins, elsewhere);
+        assertThat(run(dist.resolve("bin/raftlog"), "mirror").out().lines())
+                .containsSequence("-cp", cli + ":" + elsewhere.resolve("a login.jar"));
+    }
+
+    @Test
     void userJvmOptionsOverrideTheDefaults() throws Exception {
         variables.put("RAFTLOG_JAVA_OPTS", "-XX:TieredStopAtLevel=4 -Xmx1g");
 
