@@ -1,15 +1,33 @@
 # See docs/how-to/kubernetes.md.
 
+# For the condition of a parent chart. This chart ignores it.
+enabled: true
+
+# The name of the StatefulSet, its pods and its service. Empty: the name of the release, and then nameOverride if that is set.
+# Choose both before the installation: another name is another cluster, with empty volumes.
+fullnameOverride: ""
+# The label app.kubernetes.io/name. Empty: raftlog.
+nameOverride: ""
+
 # The number of nodes. The first three found the cluster, and further ones join it.
 replicas: 3
 # Confirms that the nodes beyond a lowered number of replicas are drained and removed.
 nodesRemoved: false
+# Whether the API server refuses fewer replicas without that confirmation, from Kubernetes 1.30 on. The policy is cluster-scoped.
+admissionPolicy: true
 
 image:
   repository: raftlog
   # Empty: the chart's version.
   tag: ""
+  # Such as sha256:..., to pin the tag.
+  digest: ""
+  pullPolicy: ""
   pullSecrets: []
+
+# The values that a parent chart shares. This chart reads imageRegistry, which replaces the registry of image.repository, and
+# imagePullSecrets.
+global: {}
 
 # An existing secret with cluster.pem and admin.password.
 keysSecret: raftlog-keys
@@ -31,11 +49,14 @@ storage:
   size: 100Gi
   # Empty: the default class.
   className: ""
+  # Annotations of the volume claims. Like the size and the class, they cannot change later.
+  annotations: {}
 
 # Settings of the nodes, such as default.partitions: 12. See docs/reference/configuration.md.
 config: {}
-# Further variables, in the format of a container's env.
-env: []
+# Further variables, in the format of a container's env and envFrom. env is the older name of extraEnv.
+extraEnv: []
+extraEnvFrom: []
 
 rollout:
   # The time for which a restarted pod must be ready before the next one stops. Clients need it to find the new address.
@@ -67,7 +88,49 @@ podMonitor:
   # The labels by which Prometheus selects it.
   labels: {}
 
+# The headless service.
+service:
+  annotations: {}
+# The suffix of the cluster's DNS names, for certificates.
+clusterDomain: cluster.local
+
+serviceAccount:
+  create: false
+  # Empty: the name of the StatefulSet if the account is created, and else the namespace's default account.
+  name: ""
+  annotations: {}
+  # Whether pods get the account's token. A node does not need it.
+  automount: false
+
+# A node runs as any user, and reaches its volume and its keys through fsGroup. A field is removed by null.
+podSecurityContext:
+  runAsNonRoot: true
+  # This group is left out on OpenShift, which assigns one.
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+# The security context of the node's container.
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+
+# For all objects and pods. No label replaces one of the chart's own.
+commonLabels: {}
+commonAnnotations: {}
+podLabels: {}
 podAnnotations: {}
+
 nodeSelector: {}
 tolerations: []
+# These two are added to the rules of spread.
+affinity: {}
+topologySpreadConstraints: []
 priorityClassName: ""
+runtimeClassName: ""
+
+extraVolumes: []
+# The mounts of the node's container.
+extraVolumeMounts: []
+initContainers: []
+extraContainers: []

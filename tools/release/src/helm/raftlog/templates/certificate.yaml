@@ -1,11 +1,9 @@
 {{- if .Values.certManager.issuerRef }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
-metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "raftlog.labels" . | nindent 4 }}
+metadata: {{- include "raftlog.metadata" (dict "root" .) | nindent 2 }}
 spec:
-  secretName: {{ .Release.Name }}-tls
+  secretName: {{ include "raftlog.fullname" . }}-tls
   issuerRef: {{- toYaml .Values.certManager.issuerRef | nindent 4 }}
   privateKey: {algorithm: ECDSA, rotationPolicy: Always}
   usages: [digital signature, server auth]

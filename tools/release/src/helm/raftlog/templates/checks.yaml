@@ -8,10 +8,17 @@
 {{- if and (eq .Values.spread "zones") (not .Values.podTopologyLabels) (semverCompare "<1.35.0-0" .Capabilities.KubeVersion.Version) }}
 {{- fail "pods do not know their zone before Kubernetes 1.35: set spread=hosts" }}
 {{- end }}
+{{- if not (hasKey .Values "admissionPolicy") }}
+{{- fail "--reuse-values leaves out the defaults of a newer chart: use helm upgrade --reset-then-reuse-values" }}
+{{- end }}
+{{- $name := include "raftlog.fullname" . }}
+{{- if gt (len $name) 52 }}
+{{- fail (printf "Kubernetes creates no pods for a name of more than 52 characters, such as %s: set a shorter fullnameOverride" $name) }}
+{{- end }}
 
-{{- /* Kubernetes would stop all surplus pods at once, and with them the majority of some partitions. */}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- /* Helm refuses to shrink before it changes anything, and also where admission-policy.yaml is not installed. */}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- if and (lt (int $.Values.replicas) (int .spec.replicas)) (not $.Values.nodesRemoved) }}
-{{- fail (printf "the nodes above %d may still hold replicas: run raftlog node drain and raftlog node remove for each, and then set nodesRemoved=true" (int $.Values.replicas)) }}
+{{- fail (include "raftlog.shrinkRefusal" $) }}
 {{- end }}
 {{- end }}

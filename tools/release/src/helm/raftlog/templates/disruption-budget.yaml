@@ -1,8 +1,6 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "raftlog.labels" . | nindent 4 }}
+metadata: {{- include "raftlog.metadata" (dict "root" .) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:

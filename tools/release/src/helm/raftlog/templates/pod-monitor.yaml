@@ -1,18 +1,17 @@
 {{- with .Values.podMonitor.secret }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
-metadata:
-  name: {{ $.Release.Name }}
-  labels: {{- merge (include "raftlog.labels" $ | fromYaml) $.Values.podMonitor.labels | toYaml | nindent 4 }}
+metadata: {{- include "raftlog.metadata" (dict "root" $ "labels" $.Values.podMonitor.labels) | nindent 2 }}
 spec:
-  # The alerts of raftlog generate expect the job raftlog.
-  jobLabel: app.kubernetes.io/name
   selector:
     matchLabels: {{- include "raftlog.selector" $ | nindent 6 }}
   podMetricsEndpoints:
     - port: http
       path: /metrics
       scheme: https
+      # The alerts of raftlog generate expect the job raftlog.
+      relabelings:
+        - {action: replace, targetLabel: job, replacement: raftlog}
       basicAuth:
         username: {name: {{ . | quote }}, key: username}
         password: {name: {{ . | quote }}, key: password}

@@ -1,8 +1,7 @@
+{{- $name := include "raftlog.fullname" . -}}
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "raftlog.labels" . | nindent 4 }}
+metadata: {{- include "raftlog.metadata" (dict "root" . "annotations" (.Values.service).annotations) | nindent 2 }}
 spec:
   clusterIP: None
   # A node is ready only when it has reached a majority, so the names must resolve before that.
@@ -17,16 +16,14 @@ spec:
 {{- $external := .Values.external }}
 {{- if $external.type }}
 {{- range $id := untilStep 1 (int (add1 .Values.replicas)) 1 }}
+{{- $annotations := dict }}
+{{- range $key, $value := $external.annotations }}
+{{- $_ := set $annotations $key (replace "{id}" (toString $id) $value) }}
+{{- end }}
 ---
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ $.Release.Name }}-{{ $id }}-external
-  labels: {{- include "raftlog.labels" $ | nindent 4 }}
-  annotations:
-    {{- range $key, $value := $external.annotations }}
-    {{ $key }}: {{ replace "{id}" (toString $id) $value | quote }}
-    {{- end }}
+metadata: {{- include "raftlog.metadata" (dict "root" $ "name" (printf "%s-%d-external" $name $id) "annotations" $annotations) | nindent 2 }}
 spec:
   type: {{ $external.type }}
   # ACLs and limits by address need the client's address.
@@ -34,7 +31,7 @@ spec:
   # A node that catches up on some partitions may already lead others.
   publishNotReadyAddresses: true
   selector:
-    statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-{{ $id }}
+    statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $id }}
   ports:
     - name: kafka
       port: 19092

@@ -1,11 +1,9 @@
-{{- $name := .Release.Name }}
+{{- $name := include "raftlog.fullname" . }}
 {{- $domain := include "raftlog.domain" . }}
 {{- $external := .Values.external }}
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ $name }}
-  labels: {{- include "raftlog.labels" . | nindent 4 }}
+metadata: {{- include "raftlog.guardedMetadata" . | nindent 2 }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
@@ -19,44 +17,52 @@ spec:
   # Nothing in the template depends on the number of replicas, so growth restarts no pod.
   template:
     metadata:
-      labels: {{- include "raftlog.selector" . | nindent 8 }}
-      annotations: {{- toYaml .Values.podAnnotations | nindent 8 }}
+      labels: {{- merge (include "raftlog.selector" . | fromYaml) (.Values.podLabels | default dict) (.Values.commonLabels | default dict) | toYaml | nindent 8 }}
+      annotations: {{- merge (dict) (.Values.podAnnotations | default dict) (.Values.commonAnnotations | default dict) | toYaml | nindent 8 }}
     spec:
       # After the hook preStop, a node transfers its leaderships.
       terminationGracePeriodSeconds: {{ add .Values.rollout.healthTimeoutSeconds 60 }}
-      automountServiceAccountToken: false
+      {{- with include "raftlog.serviceAccount" . }}
+      serviceAccountName: {{ . | quote }}
+      {{- end }}
+      automountServiceAccountToken: {{ (.Values.serviceAccount).automount | default false }}
       # A node needs none of the variables that Kubernetes sets for services.
       enableServiceLinks: false
-      imagePullSecrets: {{- toYaml .Values.image.pullSecrets | nindent 8 }}
+      imagePullSecrets: {{- include "raftlog.pullSecrets" . | nindent 8 }}
       nodeSelector: {{- toYaml .Values.nodeSelector | nindent 8 }}
       tolerations: {{- toYaml .Values.tolerations | nindent 8 }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . | quote }}
       {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      {{- if ne .Values.spread "none" }}
-      affinity:
-        podAntiAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: kubernetes.io/hostname
-              labelSelector:
-                matchLabels: {{- include "raftlog.selector" . | nindent 18 }}
+      {{- with .Values.runtimeClassName }}
+      runtimeClassName: {{ . | quote }}
       {{- end }}
-      {{- if eq .Values.spread "zones" }}
+      securityContext: {{- include "raftlog.podSecurityContext" . | nindent 8 }}
+      {{- with include "raftlog.affinity" . | fromYaml }}
+      affinity: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      {{- if or (eq .Values.spread "zones") .Values.topologySpreadConstraints }}
       topologySpreadConstraints:
+        {{- if eq .Values.spread "zones" }}
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: DoNotSchedule
           labelSelector:
             matchLabels: {{- include "raftlog.selector" . | nindent 14 }}
+        {{- end }}
+        {{- with .Values.topologySpreadConstraints }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- end }}
+      {{- with .Values.initContainers }}
+      initContainers: {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
         - name: raftlog
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          image: {{ include "raftlog.image" . | quote }}
+          {{- with .Values.image.pullPolicy }}
+          imagePullPolicy: {{ . | quote }}
+          {{- end }}
           command:
             - sh
             - -euc
@@ -124,9 +130,12 @@ spec:
               {{- /* Helm would print a large number with an exponent. */}}
               value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}
             {{- end }}
-            {{- with .Values.env }}
+            {{- with concat (.Values.env | default list) (.Values.extraEnv | default list) }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: kafka, containerPort: 9092}
             - {name: console, containerPort: 9400}
@@ -165,10 +174,7 @@ spec:
                   - {{ $domain | quote }}
                   - /etc/raftlog/chart/replicas
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+          securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/raftlog}
             - {name: chart, mountPath: /etc/raftlog/chart, readOnly: true}
@@ -178,9 +184,15 @@ spec:
             {{- end }}
             # The codecs of commands unpack their native libraries here.
             - {name: tmp, mountPath: /tmp}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+        {{- with .Values.extraContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: chart
-          configMap: {name: {{ $name }}}
+          configMap: {name: {{ $name | quote }}}
         - name: keys
           secret: {secretName: {{ .Values.keysSecret | quote }}, defaultMode: 0440}
         {{- if .Values.certManager.issuerRef }}
@@ -189,11 +201,18 @@ spec:
         {{- end }}
         - name: tmp
           emptyDir: {}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
+      # A claim template is immutable, so it gets no common labels.
       metadata:
         name: data
+        {{- with .Values.storage.annotations }}
+        annotations: {{- toYaml . | nindent 10 }}
+        {{- end }}
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className }}
