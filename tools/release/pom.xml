@@ -13,14 +13,6 @@
   <name>raftlog release</name>
   <description>What is installed: archive, Debian package, container image, and the list of what is in them.</description>
 
-  <dependencies>
-    <dependency>
-      <groupId>io.raftlog</groupId>
-      <artifactId>raftlog-tools</artifactId>
-      <type>pom</type>
-    </dependency>
-  </dependencies>
-
   <build>
     <finalName>raftlog-${project.version}</finalName>
     <plugins>
@@ -161,4 +153,18 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Without this profile, the module packs tools/target/dist as it is, for the tests, and the SBOM lists no jar. -->
+      <id>release</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.raftlog</groupId>
+          <artifactId>raftlog-tools</artifactId>
+          <type>pom</type>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

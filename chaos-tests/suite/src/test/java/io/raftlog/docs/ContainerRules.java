@@ -4,9 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.config.NodeConfig;
+import io.raftlog.fault.system.SystemTool;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.tools.Version;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -72,8 +75,42 @@ class ContainerRules {
 
     @Test
     void theChartHasThisVersion() throws IOException {
-        assertThat(Repository.read(HelmChartTest.CHART + "/Chart.yaml").lines())
+        assertThat(Files.readAllLines(Chart.SOURCE.resolve("Chart.yaml")))
                 .contains("version: " + Version.current(), "appVersion: " + Version.current());
+    }
+
+    /** The hook runs in pod 3. Each case has the outcomes of its probes of its own node and of pod 2, and the file of replicas. */
+    @ParameterizedTest
+    @CsvSource({
+        "ready,   ready,   3,  ends",
+        "crashes, ready,   3,  ends",
+        "unready, refused, 3,  ends",
+        "refused, refused, 3,  ends",
+        "ready,   unready, 3,  waits",
+        "ready,   refused, 3,  waits",
+        "hangs,   refused, 3,  waits",
+        "crashes, crashes, 3,  waits",
+        "missing, missing, 3,  waits",
+        "ready,   ready,   '', waits"
+    })
+    void onlyAnAnswerOfANodeEndsTheHookOfTheChart(String own, String other, String replicas, String expected)
+            throws Exception {
+        String stubs = """
+                ready() { true; }
+                unready() { echo 'wget: server returned error: HTTP/1.1 503 Service Unavailable' >&2; false; }
+                refused() { echo "wget: can't connect to remote host (127.0.0.1): Connection refused" >&2; false; }
+                hangs() { exec sleep 600; }
+                crashes() { return 139; }
+                wget() { case $* in *127.0.0.1*) %s ;; *-2.*) %s ;; esac; }
+                # The first pause between two rounds ends the hook.
+                sleep() { [ "$1" != 1 ] || { echo waits; exit; }; command sleep "$1"; }
+                RAFTLOG_NODE_ID=3
+                """.formatted(own, other);
+        String hook = Files.readString(Chart.SOURCE.resolve("files/pre-stop.sh"));
+        Path file = Files.writeString(folder.resolve("replicas"), replicas);
+
+        assertThat(SystemTool.run("sh", "-c", stubs + hook + "echo ends", "hook", "raftlog", "svc", file.toString()))
+                .endsWith(expected);
     }
 
     @Test

@@ -3,13 +3,16 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.tier.LongRunning;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -20,28 +23,27 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Starts nodes through the image's entry point, with the variables of the Compose file.
- * Simulated machines take the place of containers, and {@code /etc/hosts} that of their DNS.
+ * Runs the image in {@link Podman}, alone and as the Compose file describes. Each container has the network of a simulated machine, and
+ * {@code /etc/hosts} takes the place of the engine's DNS.
  */
-@LongRunning("several clusters on network hosts")
+@LongRunning("several clusters in podman")
 class ContainersTest {
-    private static final List<String> NODES = List.of("rl1", "rl2", "rl3");
     private static final String CLIENT = "rl4";
-    private static final String KEYS = "/etc/raftlog/keys";
+
+    /** An engine passes its proxy on to the containers. This one reaches nothing. */
+    private static final Map<String, String> PROXY = Map.of("http_proxy", "http://127.0.0.1:1");
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
     private NetworkHosts hosts;
+    private Podman podman;
 
     @BeforeEach
-    void install() throws IOException {
+    void install() throws Exception {
         assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
         hosts = NetworkHosts.on(folder, 4);
-        for (int number = 1; number <= 4; number++) {
-            hosts.installImage("rl" + number);
-            hosts.run("rl" + number, "ln -s '" + folder + "' " + KEYS);
-        }
+        podman = new Podman(hosts, CLIENT, folder);
     }
 
     @AfterEach
@@ -52,11 +54,15 @@ class ContainersTest {
     }
 
     @Test
-    void theImageRunsANodeWithoutSettings() {
-        start("rl1", Map.of());
+    void theImageLoadsUnderItsNameAndRunsANodeWithoutSettings() throws IOException {
+        assertThat(podman.run("podman images --format '{{.Repository}}:{{.Tag}}'"))
+                .endsWith("/" + Podman.IMAGE + "\n")
+                .hasLineCount(1);
+
+        podman.startContainer("rl1", "rl1", Map.of(), Podman.IMAGE);
         awaitReady("rl1");
 
-        assertThat(hosts.run("rl1", """
+        assertThat(podman.exec("rl1", """
                         raftlog topic create orders >/dev/null
                         echo hello | raftlog produce orders >/dev/null
                         raftlog consume orders -e
@@ -69,10 +75,10 @@ class ContainersTest {
     /** Relays on this machine's loopback address take the place of the engine's port mapping. */
     @Test
     void theImageServesBothProtocolsBehindMappedPorts() throws Exception {
-        hosts.run("rl1", "LOGS_DIRECTORY=/var/log setsid raftlog await-advertise </dev/null >/var/journal 2>&1 &");
+        podman.startContainer("rl1", "rl1", PROXY, Podman.IMAGE + " await-advertise");
         try (var kafkaPort = new PortMapping(hosts.address("rl1"), 19092);
                 var sdkPort = new PortMapping(hosts.address("rl1"), 19401)) {
-            hosts.run("rl1", "raftlog advertise " + kafkaPort.address() + " " + sdkPort.address());
+            podman.exec("rl1", "raftlog advertise " + kafkaPort.address() + " " + sdkPort.address());
 
             Map<String, Object> settings = Map.of("bootstrap.servers", kafkaPort.address());
             try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
@@ -86,42 +92,72 @@ class ContainersTest {
             }
         }
 
-        assertThat(hosts.run("rl1", "raftlog consume orders -e -f '%v\\n'")).isEqualTo("from Kafka\nfrom the SDK\n");
-        assertThat(hosts.run("rl1", "! raftlog advertise localhost:1")).contains("no node waits");
-        assertThat(hosts.run("rl1", "! raftlog advertise 9092")).contains("usage");
+        assertThat(podman.exec("rl1", "raftlog consume orders -e -f '%v\\n'")).isEqualTo("from Kafka\nfrom the SDK\n");
+        assertThat(podman.exec("rl1", "! raftlog advertise localhost:1")).contains("no node waits");
+        assertThat(podman.exec("rl1", "! raftlog advertise 9092")).contains("usage");
     }
 
     @Test
-    void theComposeFileStartsASecuredCluster() throws IOException {
-        List<Container> containers = Container.ofCompose();
-        String createKeys = Container.services().requiredAt("/keys/command/0").asText();
-        hosts.run(CLIENT, "cd " + KEYS + "; rm cluster.pem\n" + createKeys);
-        for (int i = 0; i < NODES.size(); i++) {
-            start(NODES.get(i), containers.get(i).environment());
+    void theComposeFileStartsASecuredClusterThatAPluginLogsInTo() throws IOException {
+        JsonNode keys = Container.services().required("keys");
+        podman.run(podman.runCommand(
+                CLIENT,
+                Map.of(),
+                volumes(keys) + " --entrypoint "
+                        + NetworkHosts.quote(keys.required("entrypoint").toString()) + " "
+                        + keys.required("image").asText() + " " + words(keys.required("command"))));
+        List<Container> nodes = Container.ofCompose();
+        for (Container node : nodes) {
+            String volumes = volumes(Container.services().required(node.host()));
+            podman.startContainer(node.host(), node.host(), node.environment(), volumes + " " + node.image());
         }
-        NODES.forEach(this::awaitReady);
+        nodes.forEach(node -> awaitReady(node.host()));
+        podman.exec("rl2", "raftlog cluster health --wait 120s");
+        podman.exec("rl2", LoginPlugin.CREATE_USER);
 
-        hosts.run("rl2", NetworkHosts.exports(containers.get(1).environment()) + "raftlog cluster health --wait 120s");
-        assertThat(hosts.run(CLIENT, """
-                        /opt/raftlog/bin/raftlog security ca %1$s/cluster.pem >ca.pem
+        Path plugins = Files.createDirectory(folder.resolve("plugins"));
+        LoginPlugin.writeJar(plugins);
+        podman.run("chmod -R a+rX '" + plugins + "'");
+        podman.startContainer(
+                CLIENT,
+                CLIENT,
+                Map.of(),
+                "--volume keys:/keys:ro --volume '" + plugins + ":/opt/raftlog/plugins:ro' " + Podman.IMAGE);
+        assertThat(podman.exec(CLIENT, """
+                        raftlog security ca /keys/cluster.pem >ca.pem
                         export RAFTLOG_BOOTSTRAP=rl1:9401 RAFTLOG_CA_FILE=ca.pem
-                        export RAFTLOG_USER=admin RAFTLOG_PASSWORD="$(cat %1$s/admin.password)"
+                        export RAFTLOG_USER=admin RAFTLOG_PASSWORD="$(cat /keys/admin.password)"
                         /opt/raftlog/bin/raftlog topic create orders >/dev/null
                         echo hello | /opt/raftlog/bin/raftlog produce orders >/dev/null
                         /opt/raftlog/bin/raftlog consume orders -e
-                        """.formatted(KEYS))).isEqualTo("hello\n");
-        assertThat(hosts.run(CLIENT, "! /opt/raftlog/bin/raftlog topic list -b rl1:9401"))
+                        """)).isEqualTo("hello\n");
+        assertThat(podman.exec(CLIENT, "! /opt/raftlog/bin/raftlog topic list -b rl1:9401"))
                 .contains("TLS");
+
+        awaitReady(CLIENT);
+        podman.exec(CLIENT, "echo '" + LoginPlugin.clientProperties("ca.pem") + "' >source.properties");
+        assertThat(podman.exec(CLIENT, "raftlog mirror --from rl1:9092 --from-config source.properties"))
+                .contains("orders");
     }
 
-    private void start(String machine, Map<String, String> environment) {
-        hosts.run(
-                machine,
-                NetworkHosts.exports(environment)
-                        + "cd /var/lib/raftlog; LOGS_DIRECTORY=/var/log setsid raftlog server start </dev/null >/var/journal 2>&1 &");
+    private static String volumes(JsonNode service) {
+        return service.required("volumes")
+                .valueStream()
+                .map(volume -> "--volume " + volume.asText())
+                .collect(Collectors.joining(" "));
     }
 
-    private void awaitReady(String machine) {
-        hosts.run(machine, "curl -fs --retry 120 --retry-delay 1 --retry-all-errors 127.0.0.1:9480/health/ready");
+    private static String words(JsonNode list) {
+        return list.valueStream().map(word -> NetworkHosts.quote(word.asText())).collect(Collectors.joining(" "));
+    }
+
+    /** Waits until the health check of the Compose file succeeds in a container. */
+    private void awaitReady(String container) {
+        NetworkHosts.await("the readiness of " + container, () -> {
+            String check = words(Container.services().requiredAt("/rl1/healthcheck/test"))
+                    .replace("'CMD'", "");
+            return podman.exec(container, "http_proxy=" + PROXY.get("http_proxy") + check + " || echo no")
+                    .isEmpty();
+        });
     }
 }

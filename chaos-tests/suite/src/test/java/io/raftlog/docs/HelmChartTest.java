@@ -29,10 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Installs the chart with Helm into {@link Kubernetes}, and operates it while {@link OperationsClients} write and read. The values
  * are those of {@code docs/how-to/kubernetes.md}.
  */
-@LongRunning("a control plane of Kubernetes, and four nodes on network hosts")
+@LongRunning("a control plane of Kubernetes, and four nodes in podman")
 class HelmChartTest {
-    static final String CHART = "tools/release/src/helm/raftlog";
-
     private static final Map<String, String> ZONES = Map.of("rl1", "a", "rl2", "b", "rl3", "c", "rl4", "a");
     private static final String CLIENT = "rl5";
     private static final String CONTROL = "rl6";
@@ -57,15 +55,16 @@ class HelmChartTest {
 
     private final ClusterAuthority companyCa = ClusterAuthority.create(Instant.now());
     private NetworkHosts hosts;
+    private Podman podman;
     private Kubernetes kubernetes;
 
     @BeforeEach
     void start() throws Exception {
         assumeTrue(Kubernetes.unavailable().isEmpty(), () -> "no Kubernetes: " + Kubernetes.unavailable());
         hosts = NetworkHosts.on(folder, 6);
-        ZONES.keySet().forEach(hosts::installImage);
-        hosts.installImage(CLIENT);
-        kubernetes = new Kubernetes(hosts, CONTROL, ZONES, CLIENT, folder);
+        podman = new Podman(hosts, CONTROL, folder);
+        podman.run("podman tag " + Podman.IMAGE + " registry.example.com/" + Podman.IMAGE);
+        kubernetes = new Kubernetes(hosts, podman, CONTROL, ZONES, folder);
         kubernetes.create(KIND.formatted("cert-manager.io", "certificates", "Certificate"));
         kubernetes.create(KIND.formatted("monitoring.coreos.com", "podmonitors", "PodMonitor"));
         for (MatchResult file : VALUES.matcher(Repository.read("docs/how-to/kubernetes.md"))
@@ -73,7 +72,7 @@ class HelmChartTest {
                 .toList()) {
             kubernetes.run("echo " + NetworkHosts.quote(file.group(2)) + " >" + file.group(1));
         }
-        kubernetes.run("ln -s '" + Repository.ROOT.resolve(CHART) + "' chart");
+        kubernetes.run("ln -s '" + Chart.SOURCE + "' chart");
         Files.writeString(
                 folder.resolve("ca.pem"),
                 ClusterAuthority.read(folder.resolve("cluster.pem")).certificatesPem() + companyCa.certificatesPem());
@@ -117,7 +116,9 @@ class HelmChartTest {
                 () -> kubernetes.get("pod raftlog-3").at("/metadata").has("deletionTimestamp"));
         kubernetes.await(
                 "the hook of the last pod",
-                () -> !kubernetes.exec("raftlog-3", "pgrep -x timeout || true").isEmpty());
+                () -> !kubernetes
+                        .exec("raftlog-3", "grep -ls 'pre-sto[p]' /proc/[0-9]*/cmdline || true")
+                        .isEmpty());
         clients.check("an update while a pod is down");
         kubernetes.release("raftlog-1");
         kubernetes.await("the rolling update", () -> {
@@ -152,16 +153,25 @@ class HelmChartTest {
     @Test
     void otherValuesAreValidOrRefusedWithTheReason() throws Exception {
         kubernetes.run("helm lint --strict ./chart");
-        for (String values : List.of("spread=hosts", "spread=none", "external.type=NodePort")) {
+        for (String values : List.of("spread=hosts", "spread=none -f platform.yaml", "external.type=NodePort")) {
             kubernetes.run("helm template raftlog ./chart --set " + values
                     + " | kubectl apply --dry-run=server --warnings-as-errors -f -");
         }
         Map.of(
-                        "replicas=1", "replicas",
-                        "replica=5", "replica",
-                        "config.default.partitions=3", "config",
-                        "external.type=LoadBalancer", "{id}",
-                        "external.type=NodePort,certManager.issuerRef.name=ca", "cert-manager")
+                        "replicas=1",
+                        "replicas",
+                        "replica=5",
+                        "replica",
+                        "fullnameOverride=Raft_log",
+                        "fullnameOverride",
+                        "fullnameOverride=" + "a".repeat(53),
+                        "52 characters",
+                        "config.default.partitions=3",
+                        "config",
+                        "external.type=LoadBalancer",
+                        "{id}",
+                        "external.type=NodePort,certManager.issuerRef.name=ca",
+                        "cert-manager")
                 .forEach((values, reason) -> assertThat(
                                 kubernetes.run("! helm template raftlog ./chart --set " + values))
                         .contains(reason));
@@ -177,6 +187,63 @@ class HelmChartTest {
         assertThat(startOfSecondPod("")).contains("spread=hosts").doesNotContain("RAFTLOG_");
     }
 
+    @Test
+    void aReleaseOfTheFirstChartIsUpgradedInPlace() throws Exception {
+        String commit = Pattern.compile("0\\.9\\.0\\) commit=(\\w+)")
+                .matcher(Repository.read("tools/release/previous"))
+                .results()
+                .findAny()
+                .orElseThrow()
+                .group(1);
+        kubernetes.run("""
+                mkdir old
+                git -c safe.directory='*' -C '%s' archive %s:tools/release/src/helm/raftlog | tar -x -C old
+                helm install events ./old --set spread=hosts -f metrics.yaml -f outside.yaml -f certificate.yaml
+                """.formatted(Repository.ROOT, commit));
+        String objects = "statefulsets,services,configmaps,poddisruptionbudgets,certificates,podmonitors";
+        List<String> before = kubernetes.get(objects).findValuesAsText("uid");
+        Map<String, String> variables =
+                Pod.environment(kubernetes.get("statefulset events").at("/spec/template"), "");
+
+        assertThat(kubernetes.run("! helm upgrade events ./chart --reuse-values"))
+                .contains("--reset-then-reuse-values");
+        // The API server refuses a change of the selector or of the claim template.
+        kubernetes.run("helm upgrade events ./chart --reset-then-reuse-values -f platform.yaml");
+
+        assertThat(kubernetes.get(objects).findValuesAsText("uid")).isEqualTo(before);
+        assertThat(Pod.environment(kubernetes.get("statefulset events").at("/spec/template"), ""))
+                .containsAllEntriesOf(variables);
+    }
+
+    @Test
+    void aRenderedTemplateDoesNotShrinkTheClusterUnconfirmed() throws Exception {
+        String apply = "helm template raftlog ./chart -n " + Kubernetes.NAMESPACE
+                + " --set spread=hosts,%s | kubectl apply -f -";
+        kubernetes.run(apply.formatted("replicas=5"));
+        // The API server loads a new policy in the background.
+        NetworkHosts.await(
+                "the policy",
+                () -> kubernetes
+                        .run("kubectl scale statefulset raftlog --replicas 3 --dry-run=server || true")
+                        .contains("raftlog node drain"));
+
+        assertThat(kubernetes.run("! " + apply.formatted("replicas=3"))).contains("raftlog node drain");
+        assertReplicas(5);
+
+        kubernetes.run("kubectl scale statefulset raftlog --replicas 0; " + apply.formatted("replicas=6"));
+        assertReplicas(6);
+
+        kubernetes.run(apply.formatted("replicas=3,nodesRemoved=true"));
+        assertReplicas(3);
+    }
+
+    private void assertReplicas(int replicas) throws IOException {
+        assertThat(kubernetes.get("statefulset raftlog").at("/spec/replicas").asInt())
+                .isEqualTo(replicas);
+        assertThat(kubernetes.get("configmap raftlog").at("/data/replicas").asInt())
+                .isEqualTo(replicas);
+    }
+
     /** Runs the command of a pod that has no zone, with a {@code raftlog} that prints its variables. */
     private String startOfSecondPod(String options) throws IOException {
         JsonNode pod = new ObjectMapper()
@@ -184,10 +251,12 @@ class HelmChartTest {
                         + " | kubectl create --dry-run=server -o json -f -"))
                 .requiredAt("/spec/template");
         ((ObjectNode) pod.requiredAt("/metadata/labels")).put("apps.kubernetes.io/pod-index", "2");
-        Map<String, String> environment = Kubernetes.environment(pod, "192.0.2.7");
-        return kubernetes.run("printf '#!/bin/sh\\nenv' >/usr/local/bin/raftlog; chmod +x /usr/local/bin/raftlog\n"
-                + NetworkHosts.exports(environment)
-                + Kubernetes.command(Kubernetes.container(pod).required("command"), environment) + " || true");
+        Map<String, String> environment = Pod.environment(pod, "192.0.2.7");
+        podman.run("printf '#!/bin/sh\\nenv' >/var/printer; chmod 755 /var/printer");
+        return podman.run(podman.runCommand(
+                CLIENT,
+                environment,
+                "--volume /var/printer:/usr/bin/raftlog " + Pod.imageAndCommand(pod, environment) + " || true"));
     }
 
     private void awaitRollout(int replicas) {
@@ -213,6 +282,7 @@ class HelmChartTest {
     private void assertOutsideClientsAreServed(int nodes) {
         String login = " --user admin --tls-ca " + folder.resolve("ca.pem");
         String listed = hosts.run(CLIENT, """
+                tar -xzf raftlog-*.tar.gz -C /opt; ln -sfn /opt/raftlog-* /opt/raftlog
                 export RAFTLOG_PASSWORD=a-password-of-the-admin RAFTLOG_BOOTSTRAP=raftlog-%1$d.example.com:19401
                 /opt/raftlog/bin/raftlog node list -o json %2$s
                 /opt/raftlog/bin/raftlog consume load -e %2$s >/dev/null
@@ -227,6 +297,8 @@ class HelmChartTest {
     private void assertScrapesSucceed() throws IOException {
         JsonNode spec = kubernetes.get("podmonitor raftlog").required("spec");
         JsonNode endpoint = spec.requiredAt("/podMetricsEndpoints/0");
+        assertThat(endpoint.requiredAt("/relabelings/0").toString())
+                .contains("\"targetLabel\":\"job\"", "\"replacement\":\"raftlog\"");
         List<String> selector = new ArrayList<>();
         spec.requiredAt("/selector/matchLabels")
                 .forEachEntry((label, value) -> selector.add(label + "=" + value.asText()));
@@ -234,11 +306,7 @@ class HelmChartTest {
         assertThat(pods).hasSize(3);
         for (JsonNode pod : pods) {
             String server = endpoint.requiredAt("/tlsConfig/serverName").asText() + ":"
-                    + Kubernetes.port(pod, endpoint.required("port").asText());
-            assertThat(pod.at("/metadata/labels")
-                            .path(spec.required("jobLabel").asText())
-                            .asText())
-                    .isEqualTo("raftlog");
+                    + Pod.port(pod, endpoint.required("port").asText());
             assertThat(kubernetes.run(
                             "curl -fsS -u prometheus:a-password-of-prometheus --cacert %s --resolve %s:%s %s://%s%s"
                                     .formatted(

@@ -14,6 +14,9 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -21,12 +24,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 
 /**
  * Simulates machines named rl1, rl2 and so on, using network, process and mount namespaces. Each machine's working
@@ -38,7 +43,11 @@ import java.util.stream.Stream;
  * <p>Confined to one thread.
  */
 final class NetworkHosts implements AutoCloseable {
+    /** Limits the heap and the JIT compiler, because all machines share the memory and cores of one host. */
+    static final String SMALL_JVM = "-Xms128m -Xmx384m -XX:TieredStopAtLevel=1";
+
     private static final long DEADLINE_SECONDS = 150;
+    private static final int HOSTS_FILE_BYTES = 4096;
 
     /**
      * The script of a machine's init process. It exits when its standard input is closed, which kills all processes of
@@ -59,7 +68,9 @@ final class NetworkHosts implements AutoCloseable {
             cp "$3/cluster.pem" /var/download
             cp "$4" /usr/local/bin/systemctl
             echo "$2 is on"
-            exec cat
+            # The shell stays process 1, because it reaps orphans.
+            cat
+            exit
             """;
 
     /**
@@ -98,6 +109,8 @@ final class NetworkHosts implements AutoCloseable {
 
     private final Map<String, Process> machines = new LinkedHashMap<>();
     private final Map<String, String> addresses = new LinkedHashMap<>();
+    private final Map<String, String> clusterNames = new LinkedHashMap<>();
+    private final List<Cgroup> cgroups = new ArrayList<>();
 
     private NetworkHosts(Path folder, NodeCables cables, String version) {
         this.version = version;
@@ -168,11 +181,9 @@ final class NetworkHosts implements AutoCloseable {
         Path bin = Files.createDirectories(content.resolve("bin"));
         Path command = Files.copy(source.resolve("bin/raftlog"), bin.resolve("raftlog"));
         command.toFile().setExecutable(true);
-        // Limit the heap and the JIT compiler, because all machines share the memory and cores of one host.
         Files.writeString(
                 Files.createDirectories(content.resolve("conf")).resolve("server-jvm.options"),
-                Files.readString(source.resolve("conf/server-jvm.options"))
-                        + "-Xms128m\n-Xmx384m\n-XX:TieredStopAtLevel=1\n");
+                Files.readString(source.resolve("conf/server-jvm.options")) + SMALL_JVM + "\n");
         var manifest = new Manifest();
         manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
         manifest.getMainAttributes()
@@ -195,8 +206,7 @@ final class NetworkHosts implements AutoCloseable {
         systemctl.toFile().setExecutable(true);
         Process machine = new ProcessBuilder(
                         "nsenter",
-                        "--net=/run/netns/"
-                                + location(number).networkNamespace().orElseThrow(),
+                        "--net=/run/netns/" + networkNamespace(name),
                         "unshare",
                         "--mount",
                         "--uts",
@@ -227,14 +237,58 @@ final class NetworkHosts implements AutoCloseable {
         return Objects.requireNonNull(cables.locations().get(number));
     }
 
-    /** Writes {@code /etc/hosts}. A machine's own name resolves to a loopback address, as on Debian. */
-    private void publishNames() {
-        machines.keySet().forEach(machine -> {
-            String names = addresses.entrySet().stream()
-                    .map(each -> (each.getKey().equals(machine) ? "127.0.1.1" : each.getValue()) + " " + each.getKey())
-                    .collect(Collectors.joining("\n"));
-            run(machine, "printf '127.0.0.1 localhost\n%s\n' '" + names + "' >/etc/hosts");
-        });
+    String networkNamespace(String machine) {
+        return location(number(machine)).networkNamespace().orElseThrow();
+    }
+
+    /** Returns the directory of a new control group, which is deleted with the machines. */
+    Path newCgroup() throws IOException {
+        Cgroup cgroup = Cgroup.create();
+        cgroups.add(cgroup);
+        return cgroup.directory();
+    }
+
+    /** The file that containers mount as {@code /etc/hosts}. */
+    Path hostsFile() {
+        return folder.resolve("hosts");
+    }
+
+    /** Replaces the lines that a cluster has in {@code /etc/hosts}, on all machines and in all containers. */
+    void publishNames(String cluster, String lines) throws IOException {
+        if (!lines.equals(clusterNames.put(cluster, lines))) {
+            publishNames();
+        }
+    }
+
+    /** Writes {@code /etc/hosts}. On a machine, its own name resolves to a loopback address, as on Debian. */
+    private void publishNames() throws IOException {
+        for (String machine : machines.keySet()) {
+            run(machine, "echo " + quote(names(machine)) + " >/etc/hosts.new; mv /etc/hosts.new /etc/hosts");
+        }
+        // A mounted file does not follow a rename. It is padded and not truncated, so that no reader finds it empty.
+        String names = names("");
+        Files.writeString(
+                hostsFile(),
+                names + "\n".repeat(HOSTS_FILE_BYTES - names.length()),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.WRITE);
+        Files.setPosixFilePermissions(hostsFile(), PosixFilePermissions.fromString("rw-r--r--"));
+    }
+
+    private String names(String machine) {
+        var names = new StringBuilder("127.0.0.1 localhost\n");
+        addresses.forEach(
+                (name, address) -> names.append((name.equals(machine) ? "127.0.1.1" : address) + " " + name + "\n"));
+        return names + String.join("", clusterNames.values());
+    }
+
+    /** Waits for a condition on the machines. An assertion that fails in it ends the wait. */
+    static void await(String description, Callable<Boolean> condition) {
+        Awaitility.await(description)
+                .pollInSameThread()
+                .pollInterval(Duration.ofSeconds(1))
+                .atMost(Duration.ofMinutes(5))
+                .until(condition);
     }
 
     /** Returns the standard output and error of the script. Throws if it fails. */
@@ -281,16 +335,6 @@ final class NetworkHosts implements AutoCloseable {
         run(machine, "tar -czf raftlog-%1$s.tar.gz -C '%2$s' raftlog-%1$s".formatted(Version.current(), folder));
     }
 
-    /** Gives the machine the files of the container image, so that {@code raftlog} is its entry point. */
-    void installImage(String machine) {
-        run(machine, """
-                tar -xzf raftlog-*.tar.gz -C /opt
-                ln -s /opt/raftlog-* /opt/raftlog
-                install '%s' /usr/local/bin/raftlog
-                mkdir -p /var/lib/raftlog /etc/raftlog
-                """.formatted(Repository.ROOT.resolve(Container.ENTRYPOINT)));
-    }
-
     private Process process(String machine) {
         return Objects.requireNonNull(machines.get(machine), machine);
     }
@@ -300,7 +344,7 @@ final class NetworkHosts implements AutoCloseable {
     }
 
     /** Changes the machine's IP address, and updates {@code /etc/hosts} on all machines. */
-    void move(String machine) {
+    void move(String machine) throws IOException {
         changeAddress(machine);
         publishNames();
     }
@@ -345,13 +389,7 @@ final class NetworkHosts implements AutoCloseable {
     public void close() {
         machines.values().forEach(NetworkHosts::end);
         cables.close();
-    }
-
-    /** Returns the shell commands that set the variables. */
-    static String exports(Map<String, String> environment) {
-        return environment.entrySet().stream()
-                .map(each -> "export " + each.getKey() + "=" + quote(each.getValue()) + "\n")
-                .collect(Collectors.joining());
+        cgroups.forEach(Cgroup::delete);
     }
 
     static String quote(String text) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.tier.LongRunning;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -118,7 +119,7 @@ class UnreachablePortsTest {
      * Moves rl3 and then rl2 as docs/how-to/machines.md says, and repairs their configurations. rl1 is not restarted.
      * Each node is stopped first, because a running node whose address changes would cause a justified notice.
      */
-    private static void machinesMove(NetworkHosts hosts) {
+    private static void machinesMove(NetworkHosts hosts) throws IOException {
         hosts.run("rl3", "systemctl stop raftlog");
         hosts.move("rl3");
         restart(hosts, "rl3", """
