@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.mirror;
 
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.kafka.KafkaSource;
@@ -42,6 +43,9 @@ final class MirrorCompare extends SourceSubcommand {
                 .run(selection(), configs, refusals);
         List<String> differences = new ArrayList<>(records.differences());
         notes.addAll(records.notes());
+        if (topics.isEmpty()) {
+            visibility(ResourceType.TOPIC).caveat().ifPresent(notes::add);
+        }
         if (withAcls) {
             AccessSync.Changes changes = new AccessSync(client(), source.id()).changes(access(source, notes::add));
             changes.lines().forEach(change -> differences.add("a mirror would " + change));

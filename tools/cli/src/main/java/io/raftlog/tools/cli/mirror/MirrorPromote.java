@@ -1,6 +1,7 @@
 package io.raftlog.tools.cli.mirror;
 
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.MirrorLag;
 import io.raftlog.model.MirrorReport;
 import io.raftlog.protocol.ErrorCode;
@@ -250,6 +251,9 @@ final class MirrorPromote extends SourceSubcommand {
 
     /** The topics to promote, among those whose {@code mirror.source} has this prefix. */
     private List<Topic> mirrored(String prefix) throws ExecutionException, InterruptedException {
+        if (topics.isEmpty()) {
+            sayIfPartial(visibility(ResourceType.TOPIC));
+        }
         List<Topic> mirrored = await(admin().copies().topics()).stream()
                 .filter(topic -> !MirrorStatus.sourceOf(topic).isEmpty()
                         && MirrorStatus.sourceOf(topic).startsWith(prefix))
