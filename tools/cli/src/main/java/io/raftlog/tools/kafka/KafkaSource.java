@@ -164,7 +164,7 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
             }
             throw CommandFailure.usage(
                     "cannot connect to the source " + servers + ": " + cause.getMessage(),
-                    "check --from and --from-config");
+                    "check --from and --from-config; the jars of a login plugin belong into the directory plugins, beside lib");
         }
         try {
             return new KafkaSource(servers, settings, admin, timeout);
