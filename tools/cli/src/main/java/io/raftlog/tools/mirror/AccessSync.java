@@ -176,7 +176,7 @@ public final class AccessSync {
         Set<Long> now = hashesOf(source.copy());
         if (mode == ChangeMode.APPLY && !before.containsAll(now)) {
             // What is copied without being remembered would never be revoked.
-            store.write(key, new Copied(Set.copyOf(Sets.union(before, now))));
+            store.write(Map.of(key, new Copied(Set.copyOf(Sets.union(before, now)))));
         }
         for (String user : changes.outdatedUsers()) {
             own.run("user " + user, () -> Workers.await(security.deleteUser(user, mode)));
@@ -190,7 +190,7 @@ public final class AccessSync {
                 quota -> "the quota of " + quota.entity(),
                 quota -> security.setQuota(quota, mode).thenApply(done -> true));
         if (own.isEmpty() && mode == ChangeMode.APPLY && !now.containsAll(before)) {
-            store.write(key, new Copied(now));
+            store.write(Map.of(key, new Copied(now)));
         }
         applied = own.isEmpty() && mode == ChangeMode.APPLY ? source : null;
         refusals.addAll(own);

@@ -21,6 +21,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
@@ -224,31 +225,31 @@ public final class Adoption {
             throws Exception {
         long end = directory.isPresent() ? awaitTransactions(log) : stableEnd(Workers.await(copies.end(log.id())));
         long start = log.start();
-        long lowest = Math.max(start, Math.min(range.start(), end));
-        Optional<Promoted> promoted = lastPromotion(plan)
-                .filter(found -> log.id().partition() < found.offsets().size());
-        // Records that the source has deleted since the promotion cannot be compared, and count as missing there.
-        long from = promoted.isPresent()
-                ? Math.max(
-                        start,
-                        Math.min(end, promoted.get().offsets().get(log.id().partition())))
-                : findEqualRecords(log, range, lowest, end);
-        TailFile.Cut cut;
-        try (var file = new TailFile(log.name(), directory)) {
-            cut = file.finish(scan(log, range, from, end, file).firstDifference());
-        }
-        long syncedMs = promoted.map(Promoted::timeMs)
+        Optional<Promoted> promoted = lastPromotion(plan);
+        OptionalLong equalBelow =
+                promoted.map(found -> found.offsetOf(log.id().partition())).orElse(OptionalLong.empty());
+        long syncedMs = promoted.filter(found -> equalBelow.isPresent())
+                .map(Promoted::timeMs)
                 .orElseGet(() ->
                         lastReport(plan, log.id()).map(MirrorReport::syncedMs).orElse(0L));
         boolean mayLackTombstones = plan.settings().isCompacted()
                 && clock.millis() - syncedMs > Long.parseLong(plan.settings().effective("delete.retention.ms"));
-        return new Compared(
-                plan,
-                log,
-                end,
-                cut,
-                syncedMs,
-                mayLackTombstones || (promoted.isPresent() && range.start() > cut.offset()));
+        // Records that the source has deleted cannot be compared. They count as missing there, unless they are known to
+        // have been equal.
+        long from;
+        if (equalBelow.isPresent()) {
+            from = Math.max(start, Math.min(end, equalBelow.getAsLong()));
+        } else if (mayLackTombstones) {
+            from = start;
+        } else {
+            // A promotion at a moment leaves gaps between equal records, so the last of those prove nothing.
+            from = findEqualRecords(log, range, start, end, /* backwards= */ promoted.isEmpty());
+        }
+        TailFile.Cut cut;
+        try (var file = new TailFile(log.name(), directory)) {
+            cut = file.finish(scan(log, range, from, end, file).firstDifference());
+        }
+        return new Compared(plan, log, end, cut, syncedMs, mayLackTombstones || range.start() > cut.offset());
     }
 
     private Optional<MirrorReport> lastReport(TopicPlan plan, PartitionId id) {
@@ -292,17 +293,33 @@ public final class Adoption {
         return end.offset();
     }
 
-    /** Searches backwards, in growing windows, for an offset before which the logs have not diverged. */
-    private long findEqualRecords(CopiedLog log, Source.Range range, long lowest, long end) throws Exception {
+    /**
+     * Returns an offset before which the logs have not diverged, or else the target's log start offset.
+     *
+     * @param backwards whether to search from the end, in growing windows
+     */
+    private long findEqualRecords(CopiedLog log, Source.Range range, long start, long end, boolean backwards)
+            throws Exception {
+        long lowest = Math.max(start, Math.min(range.start(), end));
         long common = Math.max(lowest, Math.min(end, range.stable()));
-        for (long window = FIRST_WINDOW; window < common - lowest; window *= 4) {
+        for (long window = FIRST_WINDOW; backwards && window < common - lowest; window *= 4) {
             if (scan(log, range, common - window, common, new TailFile(log.name(), Optional.empty()))
                             .equalBefore()
                     >= EQUAL_RECORDS) {
                 return common - window;
             }
         }
-        return lowest;
+        return lowest > start
+                        && scan(
+                                                log,
+                                                range,
+                                                lowest,
+                                                Math.min(common, lowest + FIRST_WINDOW),
+                                                new TailFile(log.name(), Optional.empty()))
+                                        .equalBefore()
+                                > 0
+                ? lowest
+                : start;
     }
 
     /**

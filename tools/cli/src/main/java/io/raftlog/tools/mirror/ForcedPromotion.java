@@ -1,5 +1,8 @@
 package io.raftlog.tools.mirror;
 
+import com.google.common.hash.Hashing;
+import com.google.common.hash.HashingOutputStream;
+import com.google.common.io.MoreFiles;
 import com.google.common.primitives.Bytes;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
@@ -8,11 +11,13 @@ import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.Futures;
+import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.MirrorReport;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.Record;
 import io.raftlog.record.RecordBatch;
@@ -23,8 +28,10 @@ import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -75,13 +82,20 @@ public final class ForcedPromotion {
      * @param point where it is truncated
      * @param start its log start offset before and after, as {@code end} is its end offset
      * @param kept the file with the batches from {@code point} on that stay. It is deleted once they are appended again
+     * @param sha256 of that file
      */
-    record Rewrite(UUID topicId, int promotion, TailFile.Cut cut, long point, long start, long end, String kept) {}
+    record Rewrite(TailFile.Cut cut, long point, long start, long end, String kept, String sha256) {}
 
-    /** The value in the {@link MirrorStore}. */
-    record Rewrites(List<Rewrite> partitions) {}
+    /**
+     * What a promotion does with a topic, in the {@link MirrorStore}. A repeated run completes it, even if a later moment has been stored.
+     *
+     * @param promotion see {@link Moments.Part}
+     * @param base empty if the plan is withdrawn
+     */
+    record Plan(UUID topicId, int promotion, Optional<Base> base, List<Rewrite> rewrites) {}
 
-    private record Base(long timeMs, List<Moments.Partition> partitions) {
+    /** A topic's part of a moment. */
+    record Base(long timeMs, List<Moments.Partition> partitions) {
         /** A partition that is newer than the moment has no transaction of it. */
         Moments.Partition partition(int number) {
             return number < partitions.size()
@@ -90,7 +104,7 @@ public final class ForcedPromotion {
         }
     }
 
-    private static final String KEY = "promotion";
+    private static final String KEY_PREFIX = "promotion/";
     private static final String AS_IS = "promote all that was copied, even parts of transactions:  --at end";
     private static final Duration END_TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_REQUEST_BYTES = 1 << 20;
@@ -102,6 +116,7 @@ public final class ForcedPromotion {
     private final MirrorStore store;
     private final List<Topic> topics;
     private final MirrorClock clock;
+    private final boolean atMoment;
     private final Map<UUID, Base> bases = new HashMap<>();
 
     /**
@@ -116,14 +131,16 @@ public final class ForcedPromotion {
         this.store = new MirrorStore(client);
         this.topics = topics;
         this.clock = clock;
-        if (atMoment) {
-            findMoments();
-        }
+        this.atMoment = atMoment;
+        findMoments();
     }
 
+    /** A topic that no moment has is promoted as it is. It may be an old one whose first copy has not ended. */
     private void findMoments() throws Exception {
+        if (!atMoment) {
+            return;
+        }
         Map<UUID, Topic> byId = topics.stream().collect(Collectors.toMap(Topic::id, topic -> topic));
-        Map<String, Long> newest = new HashMap<>();
         store.forEach(Moments.KEY_PREFIX, Moments.Stored.class, moment -> {
             for (Moments.Part part : moment.topics()) {
                 Topic topic = byId.get(part.id());
@@ -132,19 +149,14 @@ public final class ForcedPromotion {
                             topic.id(),
                             new Base(moment.timeMs(), part.partitions()),
                             BinaryOperator.maxBy(Comparator.comparingLong(Base::timeMs)));
-                    newest.merge(moment.source(), moment.timeMs(), Math::max);
                 }
             }
         });
-        for (Topic topic : topics) {
-            Long timeMs = newest.get(MirrorStatus.sourceOf(topic).split("/", 2)[0]);
-            if (timeMs != null
-                    && topic.createdAt()
-                            .filter(created -> created.toEpochMilli() > timeMs)
-                            .isPresent()) {
-                bases.putIfAbsent(topic.id(), new Base(timeMs, List.of()));
-            }
-        }
+    }
+
+    /** Whether the topics return to different moments, as those of several mirrors do. */
+    public boolean hasSeveralMoments() {
+        return bases.values().stream().map(Base::timeMs).distinct().count() > 1;
     }
 
     /** See {@link Result#momentMs}. */
@@ -177,36 +189,75 @@ public final class ForcedPromotion {
         if (topics.stream().anyMatch(topic -> MirrorStatus.sourceOf(topic).endsWith(MirrorMarks.ADOPTING))) {
             listener.warn("an adoption was interrupted, so some topics may still have records that their source lacks");
         }
+        Map<UUID, Plan> interrupted = interruptedPlans();
         MirrorMarks.set(admin, topics.stream().collect(Collectors.toMap(Topic::name, ForcedPromotion::fenceOf)), clock);
-        Map<UUID, Topic> byId = topics.stream().collect(Collectors.toMap(Topic::id, topic -> topic));
+        findMoments(); // A mirror may have stored another one before the fence.
         Map<PartitionId, Rewrite> rewrites = new ConcurrentHashMap<>();
-        for (Rewrites earlier : store.read(KEY, Rewrites.class)) {
-            earlier.partitions().stream()
-                    .filter(each -> byId.containsKey(each.topicId())
-                            && Moments.promotionOf(byId.get(each.topicId())) == each.promotion())
-                    .forEach(each -> rewrites.put(
-                            new PartitionId(each.topicId(), each.cut().partition()), each));
-        }
+        interrupted.forEach((topicId, plan) -> {
+            bases.put(topicId, plan.base().orElseThrow());
+            plan.rewrites()
+                    .forEach(each ->
+                            rewrites.put(new PartitionId(topicId, each.cut().partition()), each));
+        });
         forEachWithMoment((topic, log, moment) -> {
-            if (!rewrites.containsKey(log.id())) {
+            Rewrite earlier = rewrites.get(log.id());
+            if (earlier == null
+                    || (!Files.exists(Path.of(earlier.kept()))
+                            && hasRecordAt(log, earlier.cut().offset()))) {
                 prepare(topic, log, moment, directory).ifPresent(rewrite -> rewrites.put(log.id(), rewrite));
             }
         });
-        if (!rewrites.isEmpty()) {
-            // Another run may be promoting other topics.
-            store.write(
-                    KEY + "/" + Integer.toHexString(byId.keySet().hashCode()),
-                    new Rewrites(List.copyOf(rewrites.values())));
-        }
-        Workers.run(rewrites.values().stream()
-                .<Callable<Void>>map(rewrite -> () -> {
-                    rewrite(Objects.requireNonNull(byId.get(rewrite.topicId())), rewrite);
+        store(topics.stream()
+                .filter(topic -> bases.containsKey(topic.id()))
+                .map(topic -> new Plan(
+                        topic.id(),
+                        Moments.promotionOf(topic),
+                        Optional.of(Objects.requireNonNull(bases.get(topic.id()))),
+                        partitionsOf(topic)
+                                .map(rewrites::get)
+                                .filter(Objects::nonNull)
+                                .toList()))
+                .toList());
+        Map<UUID, Topic> byId = topics.stream().collect(Collectors.toMap(Topic::id, topic -> topic));
+        Workers.run(rewrites.entrySet().stream()
+                .<Callable<Void>>map(each -> () -> {
+                    rewrite(Objects.requireNonNull(byId.get(each.getKey().topicId())), each.getValue());
                     return null;
                 })
                 .toList());
         resetGroups();
         Promotion.unmark(admin, promoted(rewrites), clock, listener);
         return result(rewrites.values().stream().map(Rewrite::cut).toList());
+    }
+
+    /**
+     * Returns the plans that an interrupted run has left. That of a topic which is no longer fenced is withdrawn, because its mark was changed by hand,
+     * and it may have other records by now.
+     */
+    private Map<UUID, Plan> interruptedPlans() throws Exception {
+        Map<UUID, Plan> stored = new HashMap<>();
+        store.forEach(KEY_PREFIX, Plan.class, plan -> stored.put(plan.topicId(), plan));
+        Map<UUID, Plan> interrupted = new HashMap<>();
+        List<Plan> withdrawn = new ArrayList<>();
+        for (Topic topic : topics) {
+            Plan plan = stored.get(topic.id());
+            if (plan == null || plan.base().isEmpty() || plan.promotion() != Moments.promotionOf(topic)) {
+                continue;
+            }
+            if (MirrorStatus.sourceOf(topic).equals(fenceOf(topic))) {
+                interrupted.put(topic.id(), plan);
+            } else {
+                withdrawn.add(new Plan(topic.id(), plan.promotion(), Optional.empty(), List.of()));
+            }
+        }
+        store(withdrawn);
+        return interrupted;
+    }
+
+    private void store(List<Plan> plans) throws Exception {
+        if (!plans.isEmpty()) {
+            store.write(plans.stream().collect(Collectors.toMap(plan -> KEY_PREFIX + plan.topicId(), plan -> plan)));
+        }
     }
 
     private static String fenceOf(Topic topic) {
@@ -262,19 +313,16 @@ public final class ForcedPromotion {
         long start = log.start();
         var first = new AtomicLong(Long.MAX_VALUE);
         try (var file = new TailFile(log.name(), directory)) {
-            log.forEachBatch(
-                    Math.max(start, moment.openTransactions().values().stream().reduce(moment.end(), Math::min)),
-                    end,
-                    batch -> {
-                        if (isRemoved(batch, moment)) {
-                            first.accumulateAndGet(Math.max(start, batch.baseOffset()), Math::min);
-                            for (Record record : batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
-                                if (record.offset() >= start) {
-                                    file.add(batch, record);
-                                }
-                            }
+            log.forEachBatch(Math.max(start, moment.stableEnd()), end, batch -> {
+                if (isRemoved(batch, moment)) {
+                    first.accumulateAndGet(Math.max(start, batch.baseOffset()), Math::min);
+                    for (Record record : batch.records(RecordBatch.MAX_UNCOMPRESSED_BYTES)) {
+                        if (record.offset() >= start) {
+                            file.add(batch, record);
                         }
-                    });
+                    }
+                }
+            });
             return first.get() == Long.MAX_VALUE ? Optional.empty() : Optional.of(file.finish(first.get()));
         }
     }
@@ -295,38 +343,51 @@ public final class ForcedPromotion {
                     "nothing is promoted, because " + log.name() + " is compacted beyond the moment",
                     AS_IS);
         }
-        Path kept = TailFile.createIn(directory, log.name(), ".kept").toAbsolutePath();
-        try (var out = Channels.newChannel(new BufferedOutputStream(Files.newOutputStream(kept)))) {
+        Path partial = TailFile.createIn(directory, log.name()).toAbsolutePath();
+        var hashed =
+                new HashingOutputStream(Hashing.sha256(), new BufferedOutputStream(Files.newOutputStream(partial)));
+        try (var out = Channels.newChannel(hashed)) {
             log.forEachBatch(Math.max(start, point), end, batch -> {
                 if (!isRemoved(batch, moment)) {
                     out.write((batch.producerId() == RecordBatch.NO_PRODUCER_ID ? batch : batch.asCopy()).buffer());
                 }
             });
         }
-        TailFile.force(kept);
-        forEachKept(kept, batch -> {});
-        return Optional.of(
-                new Rewrite(topic.id(), Moments.promotionOf(topic), cut.get(), point, start, end, kept.toString()));
+        TailFile.force(partial);
+        String sha256 = hashed.hash().toString();
+        Path kept = TailFile.name(partial, log.name(), point, sha256, ".kept");
+        var rewrite = new Rewrite(cut.get(), point, start, end, kept.toString(), sha256);
+        requireIntact(rewrite);
+        return Optional.of(rewrite);
     }
 
-    /** Throws if a batch is damaged. */
-    private static void forEachKept(Path file, CopiedLog.BatchAction action) throws Exception {
-        try (var in = new BufferedInputStream(Files.newInputStream(file))) {
-            int prefixBytes = Long.BYTES + Integer.BYTES;
-            for (byte[] prefix = in.readNBytes(prefixBytes); prefix.length > 0; prefix = in.readNBytes(prefixBytes)) {
-                int length = prefix.length < prefixBytes
-                        ? 0
-                        : ByteBuffer.wrap(prefix).getInt(Long.BYTES);
-                ByteBuffer bytes = ByteBuffer.wrap(Bytes.concat(
-                        prefix, in.readNBytes(Math.max(0, Math.min(length, RecordBatch.MAX_BYTES)))));
-                Optional<Refusal> damage =
-                        RecordBatchValidator.validateCopy(bytes).refusal();
-                if (damage.isPresent()) {
-                    throw CommandFailure.failed(
-                            file + " is damaged: " + damage.get().message());
-                }
-                action.accept(RecordBatch.of(bytes));
+    private static void requireIntact(Rewrite rewrite) throws Exception {
+        Path kept = Path.of(rewrite.kept());
+        if (!MoreFiles.asByteSource(kept).hash(Hashing.sha256()).toString().equals(rewrite.sha256())) {
+            throw CommandFailure.failed(
+                    kept + " is damaged or incomplete, so nothing is promoted",
+                    "replace it by a whole copy, or move it away, and run this again");
+        }
+        try (FileChannel file = FileChannel.open(kept)) {
+            forEachKept(kept, file, batch -> {});
+        }
+    }
+
+    /** Throws if a batch is damaged. Leaves the channel open. */
+    private static void forEachKept(Path file, FileChannel channel, CopiedLog.BatchAction action) throws Exception {
+        var in = new BufferedInputStream(Channels.newInputStream(channel));
+        int prefixBytes = Long.BYTES + Integer.BYTES;
+        for (byte[] prefix = in.readNBytes(prefixBytes); prefix.length > 0; prefix = in.readNBytes(prefixBytes)) {
+            int length =
+                    prefix.length < prefixBytes ? 0 : ByteBuffer.wrap(prefix).getInt(Long.BYTES);
+            ByteBuffer bytes = ByteBuffer.wrap(Bytes.concat(
+                    prefix, in.readNBytes(Math.max(0, Math.min(length, RecordBatch.MAX_BYTES)))));
+            Optional<Refusal> damage = RecordBatchValidator.validateCopy(bytes).refusal();
+            if (damage.isPresent()) {
+                throw CommandFailure.failed(
+                        file + " is damaged: " + damage.get().message());
             }
+            action.accept(RecordBatch.of(bytes));
         }
     }
 
@@ -334,29 +395,47 @@ public final class ForcedPromotion {
     private void rewrite(Topic topic, Rewrite rewrite) throws Exception {
         CopiedLog log = logOf(topic, rewrite.cut().partition());
         Path kept = Path.of(rewrite.kept());
-        long end = log.end();
         if (!Files.exists(kept)) {
-            if (end != rewrite.end() || hasRecordAt(log, rewrite.cut().offset())) {
+            if (!isDone(log, rewrite)) {
                 throw CommandFailure.of(
                         ErrorCode.NOT_FOUND,
                         "an interrupted promotion has left records of " + log.name() + " in " + kept
                                 + ", which is not here",
-                        "run this again on that machine, or copy the file to this one");
+                        "run this again on that machine, or copy the file to this one",
+                        "if it is lost, so are the records from offset " + log.end()
+                                + " on; promote the topic without them:  "
+                                + ShellCommand.of("topic alter", topic.name())
+                                        .with("--unset", TopicConfigs.MIRROR_SOURCE));
             }
             return;
         }
-        forEachKept(kept, batch -> {});
-        Workers.await(copies.truncate(log.id(), fenceOf(topic), rewrite.point(), end));
-        var appender = new Appender(log, fenceOf(topic), rewrite);
-        forEachKept(kept, appender::add);
-        appender.skipTo(rewrite.end());
-        appender.flush();
-        Files.delete(kept);
+        requireIntact(rewrite);
+        try (FileChannel file = FileChannel.open(kept, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+            // A run whose terminal was lost may still be going on.
+            if (file.tryLock() == null) {
+                throw CommandFailure.failed(
+                        "another promotion is appending " + kept, "wait for it, or end it and run this again");
+            }
+            if (!isDone(log, rewrite)) {
+                // The node refuses if it has records beyond those that were saved.
+                Workers.await(
+                        copies.truncate(log.id(), fenceOf(topic), rewrite.point(), Math.min(log.end(), rewrite.end())));
+                var appender = new Appender(log, fenceOf(topic), rewrite);
+                forEachKept(kept, file, appender::add);
+                appender.skipTo(rewrite.end());
+                appender.flush();
+            }
+            Files.deleteIfExists(kept);
+        }
+    }
+
+    private static boolean isDone(CopiedLog log, Rewrite rewrite) throws Exception {
+        return log.end() == rewrite.end() && !hasRecordAt(log, rewrite.cut().offset());
     }
 
     private static boolean hasRecordAt(CopiedLog log, long offset) throws Exception {
         var found = new AtomicBoolean();
-        log.forEachBatch(offset, offset + 1, batch -> found.set(true));
+        log.forEachBatch(offset, Math.min(offset + 1, log.end()), batch -> found.set(true));
         return found.get();
     }
 
@@ -441,7 +520,7 @@ public final class ForcedPromotion {
                 "stop their members, and run this again");
     }
 
-    /** A topic with an unavailable partition is promoted without offsets. */
+    /** An unavailable partition is promoted without an offset. */
     private Map<String, Optional<Promoted>> promoted(Map<PartitionId, Rewrite> rewrites) throws Exception {
         Map<PartitionId, MirrorReport> reports = Workers.await(MirrorStatus.reports(admin));
         Map<PartitionId, Long> equalBelow = new ConcurrentHashMap<>();
@@ -455,16 +534,13 @@ public final class ForcedPromotion {
         Map<String, Optional<Promoted>> promoted = new LinkedHashMap<>();
         for (Topic topic : topics) {
             // A partition that has stopped, or was never checked, may differ from its source anywhere.
-            boolean isKnown = partitionsOf(topic)
-                    .allMatch(id -> equalBelow.containsKey(id)
-                            && reports.containsKey(id)
-                            && !reports.get(id).stopped());
+            List<Long> offsets = partitionsOf(topic)
+                    .map(id -> reports.containsKey(id) && !reports.get(id).stopped()
+                            ? equalBelow.getOrDefault(id, Promoted.UNKNOWN)
+                            : Promoted.UNKNOWN)
+                    .toList();
             promoted.put(
-                    topic.name(),
-                    Optional.of(new Promoted(
-                            MirrorMarks.withoutSuffix(topic),
-                            clock.millis(),
-                            isKnown ? partitionsOf(topic).map(equalBelow::get).toList() : List.of())));
+                    topic.name(), Optional.of(new Promoted(MirrorMarks.withoutSuffix(topic), clock.millis(), offsets)));
         }
         return promoted;
     }

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
@@ -80,19 +81,23 @@ public final class MirrorStore {
                 .findFirst();
     }
 
-    /** Returns when the value is on disk on a majority. */
-    void write(String key, Object value) throws Exception {
+    /** Returns when the values, by their keys, are on disk on a majority. */
+    void write(Map<String, ?> values) throws Exception {
         if (!exists && find().isEmpty()) {
             create();
         }
         exists = false; // If the write fails, the topic may have been deleted.
-        var compressed = new ByteArrayOutputStream();
-        try (var json = new GZIPOutputStream(compressed)) {
-            json.write(Json.line(value).getBytes(StandardCharsets.UTF_8));
-        }
         try (Producer<String, byte[]> producer =
                 client.producer(Serdes.string(), Serdes.bytes()).build()) {
-            Workers.await(producer.send(TOPIC, key, compressed.toByteArray()));
+            List<CompletableFuture<?>> sent = new ArrayList<>();
+            for (Map.Entry<String, ?> each : values.entrySet()) {
+                var compressed = new ByteArrayOutputStream();
+                try (var json = new GZIPOutputStream(compressed)) {
+                    json.write(Json.line(each.getValue()).getBytes(StandardCharsets.UTF_8));
+                }
+                sent.add(producer.send(TOPIC, each.getKey(), compressed.toByteArray()));
+            }
+            Workers.await(CompletableFuture.allOf(sent.toArray(CompletableFuture<?>[]::new)));
         }
         exists = true;
     }

@@ -115,6 +115,10 @@ final class MirroredPartition {
         return mirror.hasSeenTransactions();
     }
 
+    long skippedTo() {
+        return mirror.skippedTo();
+    }
+
     boolean isCompacted() {
         return plan.settings().isCompacted();
     }

@@ -62,7 +62,19 @@ final class Moments {
             long end,
             Map<Long, Long> openTransactions,
             boolean transactional,
-            Map<String, Position> offsets) {}
+            Map<String, Position> offsets) {
+        /** The first offset that a return to the moment may remove. */
+        long stableEnd() {
+            return openTransactions.values().stream().reduce(end, Math::min);
+        }
+
+        /** The first offset that the groups of the moment have yet to read, as far as the source still had it. */
+        long firstUnread() {
+            return Math.max(
+                    start,
+                    offsets.values().stream().mapToLong(Position::offset).min().orElse(start));
+        }
+    }
 
     record Position(long offset, String metadata) {}
 
@@ -219,17 +231,37 @@ final class Moments {
         if (reach != Reach.NOT_YET) {
             pending = null;
         }
-        if (reach != Reach.REACHED) {
+        if (reach != Reach.REACHED || wasCompactedBeyond(round, parts)) {
             return Optional.empty();
         }
         // A group that was deleted, or reads other topics, need not be asked for again.
         var reached = new Stored(source.id(), moment.timeMs(), List.copyOf(offsets.keySet()), parts);
-        store.write(key, reached);
+        store.write(Map.of(key, reached));
         groups.removeIf(group -> moment.groups().containsKey(group) && !offsets.containsKey(group));
         stored.clear();
         remember(reached);
         storedMs = round.timeMs();
         return Optional.of(offsets);
+    }
+
+    /** Whether the source may have replaced a value of the moment by a later one before it was copied. The target would then have neither. */
+    private boolean wasCompactedBeyond(Mirror.Checkpoint round, List<Part> parts) throws Exception {
+        List<TopicPlan> plans = followed(round);
+        for (int i = 0; i < plans.size(); i++) {
+            List<Partition> partitions = parts.get(i).partitions();
+            if (plans.get(i).settings().isCompacted() && partitions.stream().anyMatch(Partition::transactional)) {
+                Map<Integer, Long> compacted =
+                        source.firstDirtyOffsets(plans.get(i).source().name());
+                for (int number = 0; number < partitions.size(); number++) {
+                    if (partitions.get(number).transactional()
+                            && compacted.getOrDefault(number, 0L)
+                                    > partitions.get(number).stableEnd()) {
+                        return true;
+                    }
+                }
+            }
+        }
+        return false;
     }
 
     private Partition partitionOf(
@@ -260,6 +292,12 @@ final class Moments {
 
     /** A partition in trouble holds a moment back only if it has transactions, or lacks what a group of the moment has read. */
     private static Reach reach(Partition partition, boolean isAvailable, Optional<MirroredPartition> copy) {
+        // The source has deleted input before it was copied, and its output is later than the moment.
+        if ((partition.transactional() || !partition.offsets().isEmpty())
+                && copy.filter(found -> Math.min(found.skippedTo(), partition.end()) > partition.firstUnread())
+                        .isPresent()) {
+            return Reach.NEVER;
+        }
         if (isAvailable
                 && copy.filter(found -> found.hasCopied(partition.end())).isPresent()) {
             return Reach.REACHED;
@@ -281,11 +319,7 @@ final class Moments {
         Map<MirroredPartition, Long> changed = new LinkedHashMap<>();
         for (MirroredPartition partition : partitions) {
             Partition last = stored.get(partition.id());
-            long limit = !isActive
-                    ? Long.MAX_VALUE
-                    : last == null
-                            ? 0
-                            : last.openTransactions().values().stream().reduce(last.end(), Math::min);
+            long limit = !isActive ? Long.MAX_VALUE : last == null ? 0 : last.stableEnd();
             if (partition.isCompacted()
                     && !partition.isInTrouble()
                     && limit != limits.getOrDefault(partition.id(), -1L)) {

@@ -114,6 +114,7 @@ final class PartitionMirror {
     private long backoffMs;
     private long failedMs;
     private volatile boolean hasSeenTransactions;
+    private volatile long skippedTo;
     private volatile Status status = new Status(UNKNOWN, UNKNOWN, false, "");
 
     /**
@@ -138,6 +139,11 @@ final class PartitionMirror {
     /** Whether a marker or a batch of a transaction was fetched. Thread-safe. */
     boolean hasSeenTransactions() {
         return hasSeenTransactions;
+    }
+
+    /** The end of the last offsets that the source had deleted before they were copied; 0 if there were none. Thread-safe. */
+    long skippedTo() {
+        return skippedTo;
     }
 
     /** The offset to fetch now; empty while the partition cannot take more records. */
@@ -295,6 +301,7 @@ final class PartitionMirror {
                 context.listener().warn(name + ": " + deleted);
             }
             queuedEnd = facts.start();
+            skippedTo = queuedEnd;
         }
         if (tail != null) {
             tail.forgetBelow(facts.start());

@@ -4,6 +4,7 @@ import io.raftlog.metadata.TopicConfigs;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
 /**
@@ -14,9 +15,11 @@ import java.util.stream.Collectors;
  *
  * @param source the {@code mirror.source} that the topic had
  * @param timeMs when it was promoted, in milliseconds since 1970
- * @param offsets by partition: the two have the same records below it. Empty if that is unknown
+ * @param offsets by partition: the two have the same records below it. It may be {@link #UNKNOWN}, or missing
  */
 record Promoted(String source, long timeMs, List<Long> offsets) {
+    static final long UNKNOWN = -1;
+
     /** Below the limit on a setting's value. */
     private static final int MAX_LENGTH = 30_000;
 
@@ -36,6 +39,12 @@ record Promoted(String source, long timeMs, List<Long> offsets) {
         } catch (NumberFormatException setByHand) {
             return Optional.empty();
         }
+    }
+
+    OptionalLong offsetOf(int partition) {
+        return partition < offsets.size() && offsets.get(partition) >= 0
+                ? OptionalLong.of(offsets.get(partition))
+                : OptionalLong.empty();
     }
 
     String value() {

@@ -2,6 +2,8 @@ package io.raftlog.tools.mirror;
 
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.Admin;
+import io.raftlog.client.admin.CompactionReport;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.Futures;
@@ -34,6 +36,7 @@ public final class RaftlogSource implements Source {
 
     private final Source kafka;
     private final String clusterId;
+    private final Admin admin;
     private final Copies copies;
     private final TopicSelection selected;
 
@@ -44,7 +47,8 @@ public final class RaftlogSource implements Source {
     public RaftlogSource(Source kafka, RaftlogClient client, TopicSelection selected) {
         this.kafka = kafka;
         this.clusterId = client.clusterId();
-        this.copies = client.admin().copies();
+        this.admin = client.admin();
+        this.copies = admin.copies();
         this.selected = selected;
     }
 
@@ -130,6 +134,13 @@ public final class RaftlogSource implements Source {
                 queue.active(),
                 true,
                 queue.complete() && offsets.size() == queue.offsets().size());
+    }
+
+    @Override
+    public Map<Integer, Long> firstDirtyOffsets(String topic) throws Exception {
+        return Workers.await(admin.compaction(topic)).replicas().stream()
+                .collect(Collectors.toMap(
+                        CompactionReport.Replica::partition, CompactionReport.Replica::firstDirtyOffset, Math::max));
     }
 
     @Override

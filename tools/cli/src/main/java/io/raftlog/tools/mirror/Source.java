@@ -105,6 +105,11 @@ public interface Source {
     /** Returns the offsets of the partitions, except those that are unavailable. */
     Map<TopicPartition, Range> ranges(Set<TopicPartition> partitions) throws Exception;
 
+    /** Returns, by partition, the offset below which some replica of a topic is compacted. Only a source with moments is asked. */
+    default Map<Integer, Long> firstDirtyOffsets(String topic) throws Exception {
+        return Map.of();
+    }
+
     /** Whether {@link #moment} may return one. */
     default boolean hasMoments() {
         return false;

@@ -64,7 +64,7 @@ public final class TailFile implements AutoCloseable {
             return;
         }
         if (out == null) {
-            partial = createIn(directory.get(), name, ".partial");
+            partial = createIn(directory.get(), name);
             out = Files.newBufferedWriter(partial);
         }
         var view = new RecordView(
@@ -83,8 +83,8 @@ public final class TailFile implements AutoCloseable {
     }
 
     /** Creates an empty file that only its owner may read, in place of one that an interrupted run has left. */
-    static Path createIn(Path directory, TopicPartition name, String suffix) throws IOException {
-        Path file = Files.createDirectories(directory).resolve(stemOf(name) + suffix);
+    static Path createIn(Path directory, TopicPartition name) throws IOException {
+        Path file = Files.createDirectories(directory).resolve(stemOf(name) + ".partial");
         Files.deleteIfExists(file);
         return Files.createFile(
                 file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
@@ -105,6 +105,13 @@ public final class TailFile implements AutoCloseable {
                 channel.force(true);
             }
         }
+    }
+
+    /** Durably renames a forced file after its content, so that it replaces only an equal one. */
+    static Path name(Path partial, TopicPartition name, long offset, String sha256, String suffix) throws IOException {
+        Path file = partial.resolveSibling(stemOf(name) + "-" + offset + "-" + sha256.substring(0, 8) + suffix);
+        force(Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE));
+        return file;
     }
 
     /** Returns when the records are durable, and were read back as {@code produce} reads them. */
@@ -128,9 +135,7 @@ public final class TailFile implements AutoCloseable {
                     partial + " does not have the records that were written to it, so " + name + " is not cut",
                     "choose another disk with --save-to");
         }
-        Path file = partial.resolveSibling(
-                stemOf(name) + "-" + offset + "-" + content.toString().substring(0, 8) + ".jsonl");
-        force(Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE));
+        Path file = name(partial, name, offset, content.toString(), ".jsonl");
         return new Cut(name.topic(), name.partition(), offset, records, transactional, Optional.of(file.toString()));
     }
 

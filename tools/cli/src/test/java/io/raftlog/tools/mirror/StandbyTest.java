@@ -2,6 +2,7 @@ package io.raftlog.tools.mirror;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.Producer;
@@ -38,12 +39,14 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
@@ -264,11 +267,29 @@ class StandbyTest {
                         .cuts())
                 .map(TailFile.Cut::records)
                 .containsExactly(2L);
-        ForcedPromotion.Result promoted = killedAgainAndAgain(
-                west,
+        Procedure<ForcedPromotion.Result> promotion =
                 client -> new ForcedPromotion(client, topics(west, "t-*"), true, MirrorClock.SYSTEM)
-                        .apply(folder.resolve("west-tails"), line -> {}));
+                        .apply(folder.resolve("west-tails"), line -> {});
+        var spoiled = new AtomicInteger();
+        ForcedPromotion.Result promoted = killedAgainAndAgain(west, client -> {
+            Optional<Path> kept = filesIn("west-tails").stream()
+                    .filter(file -> file.toString().endsWith(".kept"))
+                    .findFirst();
+            if (kept.isPresent() && west.log("t-invoices").end() < end) {
+                byte[] whole = Files.readAllBytes(kept.get());
+                Files.write(kept.get(), new byte[0]);
+                assertThatThrownBy(() -> promotion.run(west.client())).hasMessageContaining("damaged or incomplete");
+                Files.delete(kept.get());
+                assertThatThrownBy(() -> promotion.run(west.client())).hasMessageContaining("which is not here");
+                Files.write(kept.get(), whole);
+                spoiled.incrementAndGet();
+            } else if (kept.isPresent()) {
+                Files.delete(kept.get()); // The cluster has all its records.
+            }
+            return promotion.run(client);
+        });
 
+        assertThat(spoiled).as("runs that were killed after the truncation").hasPositiveValue();
         assertThat(west.records("t-invoices"))
                 .isEqualTo(before.stream()
                         .filter(record -> !record.matches(".*invoice [23]"))
@@ -342,6 +363,31 @@ class StandbyTest {
         assertThat(adopt("u-*", "unrelated-tails").cuts())
                 .map(cut -> cut.offset() + "+" + cut.records())
                 .containsExactly("4000+2000");
+    }
+
+    @Test
+    void recordsThatTheSourceCannotConfirmAreSavedBeforeItsRetentionTakesThem() throws Exception {
+        for (Site site : List.of(east, west)) {
+            site.create("r-events", Map.of());
+        }
+        east.write("r-events", "a", "b", "c");
+        west.write("r-events", "x", "y", "z");
+        try (var admin = org.apache.kafka.clients.admin.Admin.create(
+                Map.of("bootstrap.servers", west.cluster().kafkaServers()))) {
+            admin.deleteRecords(Map.of(
+                            new org.apache.kafka.common.TopicPartition("r-events", 0), RecordsToDelete.beforeOffset(2)))
+                    .all()
+                    .get();
+        }
+
+        adopt("r-*", "unconfirmed-tails");
+
+        assertThat(savedIn("unconfirmed-tails")).containsExactly("a", "b", "c");
+        try (var mirror = new Following(west, east, "r-*")) {
+            await().atMost(DEADLINE)
+                    .ignoreExceptions()
+                    .until(() -> east.records("r-events").equals(List.of("2=z")));
+        }
     }
 
     @Test
@@ -503,16 +549,20 @@ class StandbyTest {
         }
     }
 
+    private static List<Path> filesIn(String name) throws IOException {
+        try (Stream<Path> files = Files.list(Files.createDirectories(folder.resolve(name)))) {
+            return files.sorted().toList();
+        }
+    }
+
     /** The values in all files of a folder, as {@code produce} reads them. */
     private static List<String> savedIn(String name) throws IOException {
         List<String> values = new ArrayList<>();
-        try (Stream<Path> files = Files.list(folder.resolve(name))) {
-            for (Path file : files.sorted().toList()) {
-                assertThat(file.toString()).endsWith(".jsonl");
-                Files.readAllLines(file)
-                        .forEach(line -> values.add(new String(
-                                RecordLine.read(line.getBytes(UTF_8), true).value(), UTF_8)));
-            }
+        for (Path file : filesIn(name)) {
+            assertThat(file.toString()).endsWith(".jsonl");
+            Files.readAllLines(file)
+                    .forEach(line -> values.add(new String(
+                            RecordLine.read(line.getBytes(UTF_8), true).value(), UTF_8)));
         }
         return values;
     }

@@ -164,6 +164,10 @@ final class MirrorPromote extends SourceSubcommand {
                 + Units.duration(
                         Duration.ofMillis(Math.max(0, InstantSource.system().millis() - time.toEpochMilli())))
                 + " ago, at the last consistent moment"));
+        if (promotion.hasSeveralMoments()) {
+            notes.add(
+                    "the topics return to different moments, so a transaction across the topics of two mirrors may be partial");
+        }
         if (!result.withoutMoment().isEmpty()) {
             notes.add("without a consistent moment, a transaction may be partial, or be processed twice, in "
                     + Mirror.names(result.withoutMoment()));
