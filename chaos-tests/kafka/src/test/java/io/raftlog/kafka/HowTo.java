@@ -75,8 +75,8 @@ final class HowTo {
 
     /** Masks ids, durations and sizes. */
     private static String shape(String printed) {
-        return printed.replaceAll("local-\\p{XDigit}{8}|(?<![\\w-])[\\w-]{22}(?![\\w-])", "ID")
-                .replaceAll("\\S+/raftlog-tails/(\\S+)-\\p{XDigit}{8}\\.jsonl", "$1")
+        return printed.replaceAll("\\S+/raftlog-tails/(\\S+)-\\p{XDigit}{8}\\.jsonl", "$1")
+                .replaceAll("local-\\p{XDigit}{8}|(?<![\\w-])[\\w-]{22}(?![\\w-])", "ID")
                 .replaceAll("\\b[\\d,.]+ m?s\\b", "TIME")
                 .replaceAll("\\b[\\d,.]+ [KM]?B\\b", "SIZE")
                 .replaceAll(" {2,}", "  ")

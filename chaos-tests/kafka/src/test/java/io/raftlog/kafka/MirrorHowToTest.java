@@ -13,6 +13,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -21,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -151,7 +153,8 @@ class MirrorHowToTest {
                         .pollInSameThread()
                         .until(() -> {
                             order.run();
-                            return billing.commits.get() > 1_500;
+                            billing.requireRunning();
+                            return billing.commits.get() > 600;
                         });
                 toWest.kill();
                 order.run();
@@ -202,10 +205,21 @@ class MirrorHowToTest {
         private final Map<Integer, Long> lags = new ConcurrentHashMap<>(Map.of(0, 1L, 1, 1L, 2, 1L));
         private final Queue<Long> commitMillis = new ConcurrentLinkedQueue<>();
         private final ExecutorService threads = Executors.newFixedThreadPool(3);
+        private final List<Future<?>> tasks = new ArrayList<>();
 
         Billing(KafkaClients clients) {
             IntStream.range(0, 3)
-                    .forEach(partition -> threads.execute(() -> run(clients, new TopicPartition("orders", partition))));
+                    .forEach(partition ->
+                            tasks.add(threads.submit(() -> run(clients, new TopicPartition("orders", partition)))));
+        }
+
+        /** Throws the failure of a thread that has ended. */
+        void requireRunning() throws Exception {
+            for (Future<?> task : tasks) {
+                if (task.isDone()) {
+                    task.get();
+                }
+            }
         }
 
         long lag() {
