@@ -506,7 +506,7 @@ public final class KafkaGroups {
      * Commits offsets in a producer's transaction: they take effect when it commits.
      *
      * @param verification checks that the transaction includes the offsets; not called if the request has no valid
-     *     offset
+     *     offset, and called again if the transaction has ended before the write
      */
     public CompletableFuture<TxnOffsetCommitResponseData> commitInTransaction(
             RequestContext context,
@@ -554,8 +554,22 @@ public final class KafkaGroups {
                                                                 known.groupId(),
                                                                 operations.commitInTransaction(
                                                                         context, known, topicIds)))))))
-                .exceptionally(failure -> refused(context, known, error(failure)))
+                .exceptionallyCompose(failure ->
+                        errorOfWrite(failure, verification).thenApply(error -> refused(context, known, error)))
                 .thenApply(committed -> response.merge(committed).build().data());
+    }
+
+    /**
+     * A transaction can end between its verification and the write, as when it times out while this node loads the groups. The
+     * producer then gets the error of a new verification, as if its request had arrived later. That is usually a stale epoch, which
+     * Kafka reports too, and from which Kafka Streams recovers.
+     */
+    private static CompletableFuture<Errors> errorOfWrite(
+            Throwable failure, Supplier<CompletableFuture<Errors>> verification) {
+        Errors error = error(failure);
+        return error == Errors.INVALID_TXN_STATE
+                ? verification.get().thenApply(verdict -> verdict == Errors.NONE ? error : verdict)
+                : CompletableFuture.completedFuture(error);
     }
 
     /**

@@ -11,6 +11,7 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.Uuid;
@@ -87,6 +88,12 @@ abstract class KafkaGroupRequests {
     }
 
     Errors commitInTransaction(short version, long producer, int partition, long offset) {
+        return commitInTransaction(version, producer, partition, offset, () -> Errors.NONE);
+    }
+
+    /** @param verification returns the transaction coordinator's verdict on the producer */
+    Errors commitInTransaction(
+            short version, long producer, int partition, long offset, Supplier<Errors> verification) {
         var response = groups.await(kafka.commitInTransaction(
                 context(ApiKeys.TXN_OFFSET_COMMIT, version),
                 new TxnOffsetCommitRequestData()
@@ -100,7 +107,7 @@ abstract class KafkaGroupRequests {
                                         .setPartitionIndex(partition)
                                         .setCommittedOffset(offset))))),
                 topic -> Errors.NONE,
-                () -> CompletableFuture.completedFuture(Errors.NONE)));
+                () -> CompletableFuture.completedFuture(verification.get())));
         return Errors.forCode(response.topics().get(0).partitions().get(0).errorCode());
     }
 

@@ -215,6 +215,17 @@ class KafkaGroupsTest extends KafkaGroupRequests {
         assertThat(errorOfOffset()).isEqualTo(Errors.NONE);
     }
 
+    /** Kafka Streams recovers from a stale epoch, but stops at TRANSACTION_ABORTABLE. */
+    @Test
+    void aTransactionThatTimesOutAfterItsVerificationIsRefusedForItsEpoch() {
+        beginTransaction(PRODUCER);
+        end(PRODUCER, false);
+        var verdicts = List.of(Errors.NONE, Errors.INVALID_PRODUCER_EPOCH).iterator();
+
+        assertThat(commitInTransaction((short) 5, PRODUCER, 0, 700, verdicts::next))
+                .isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
+    }
+
     /** A node may write a marker based on an outdated view of the transactions. */
     @Test
     void aLateMarkerDoesNotEndTheNextTransaction() {
