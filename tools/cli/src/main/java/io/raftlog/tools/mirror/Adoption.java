@@ -68,7 +68,10 @@ public final class Adoption {
     private static final int EQUAL_RECORDS = 16;
 
     private static final long FIRST_WINDOW = 1_024;
-    private static final Duration TRANSACTION_TIMEOUT = Duration.ofMinutes(2);
+
+    /** The time in which the sessions and transactions of lost clients end, with the default timeouts. */
+    private static final Duration LOST_CLIENT_TIMEOUT = Duration.ofMinutes(2);
+
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
     private static final int MAX_IN_FLIGHT = 64;
 
@@ -121,19 +124,16 @@ public final class Adoption {
 
     /**
      * @param directory gets the records that are cut off
-     * @param onSaved is told of each file before anything is cut
+     * @param progress gets lines for the user: what the call waits for, and each file before anything is cut
      */
-    public Result apply(Path directory, Consumer<TailFile.Cut> onSaved) throws Exception {
+    public Result apply(Path directory, Consumer<String> progress) throws Exception {
         if (topics.isEmpty()) {
             return new Result(List.of(), List.of());
         }
-        requireNoMembers();
+        awaitNoMembers(progress);
         mark(MirrorMarks.ADOPTING);
         List<Compared> compared = compareAll(Optional.of(directory));
-        compared.stream()
-                .map(Compared::cut)
-                .filter(cut -> cut.file().isPresent())
-                .forEach(onSaved);
+        compared.forEach(each -> each.cut().file().ifPresent(file -> progress.accept("saved " + file)));
         handOverGroups(compared);
         Set<Compared> emptied = ConcurrentHashMap.newKeySet();
         Workers.run(compared.stream()
@@ -177,21 +177,34 @@ public final class Adoption {
                 .collect(Collectors.toSet());
     }
 
-    private void requireNoMembers() throws Exception {
+    /** A site that returns still has the members that it had when it was lost, until their sessions time out. */
+    private void awaitNoMembers(Consumer<String> progress) throws Exception {
+        long deadline = clock.nanoTime() + LOST_CLIENT_TIMEOUT.toNanos();
+        List<String> running = groupsWithMembers();
+        if (!running.isEmpty()) {
+            progress.accept("waiting until these groups have no members on this cluster: " + Mirror.names(running));
+        }
+        while (!running.isEmpty()) {
+            if (clock.nanoTime() - deadline > 0) {
+                throw CommandFailure.of(
+                        ErrorCode.GROUP_NOT_EMPTY,
+                        "nothing is adopted, because these groups have members on this cluster, and must get the source's offsets: "
+                                + Mirror.names(running),
+                        "stop the clients of this cluster, and run this again when their sessions have timed out");
+            }
+            clock.sleep(POLL_INTERVAL);
+            running = groupsWithMembers();
+        }
+    }
+
+    private List<String> groupsWithMembers() throws Exception {
         Set<String> replaced = groupsOfTopics();
-        List<String> running = Workers.await(client.admin().listGroups()).stream()
+        return Workers.await(client.admin().listGroups()).stream()
                 .filter(group -> group.members() > 0)
                 .map(GroupListing::groupId)
                 .filter(replaced::contains)
                 .map(Names::printable)
                 .toList();
-        if (!running.isEmpty()) {
-            throw CommandFailure.of(
-                    ErrorCode.GROUP_NOT_EMPTY,
-                    "nothing is adopted, because these groups have members on this cluster, and must get the source's offsets: "
-                            + Mirror.names(running),
-                    "stop the clients of this cluster, and run this again");
-        }
     }
 
     private List<Compared> compareAll(Optional<Path> directory) throws Exception {
@@ -278,7 +291,7 @@ public final class Adoption {
 
     /** Returns the end offset once the transactions of the lost site have timed out, because their markers will still be appended. */
     private long awaitTransactions(CopiedLog log) throws Exception {
-        long deadline = clock.nanoTime() + TRANSACTION_TIMEOUT.toNanos();
+        long deadline = clock.nanoTime() + LOST_CLIENT_TIMEOUT.toNanos();
         Copies.End end = Workers.await(copies.end(log.id()));
         while (!end.openTransactions().isEmpty()) {
             if (clock.nanoTime() - deadline > 0) {

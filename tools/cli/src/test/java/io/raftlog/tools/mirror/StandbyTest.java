@@ -538,7 +538,7 @@ class StandbyTest {
     /** Makes the topics of the east mirrors of the west. Returns what the plan has announced. */
     private static Adoption.Result adopt(String pattern, String saveTo) throws Exception {
         Adoption.Result planned = adoption(east.client(), pattern).plan();
-        killedAgainAndAgain(east, client -> adoption(client, pattern).apply(folder.resolve(saveTo), cut -> {}));
+        killedAgainAndAgain(east, client -> adoption(client, pattern).apply(folder.resolve(saveTo), line -> {}));
         return planned;
     }
 

@@ -193,10 +193,7 @@ public final class MirrorCommand extends SourceSubcommand {
     private List<TailFile.Cut> adopt(KafkaSource source, Mirror.Plan plan, boolean applies, List<String> notes)
             throws Exception {
         var adoption = new Adoption(client(), source, source, plan, MirrorClock.SYSTEM);
-        Adoption.Result result = applies
-                ? adoption.apply(
-                        saveTo.in(stdio()), cut -> say("saved " + cut.file().orElse("")))
-                : adoption.plan();
+        Adoption.Result result = applies ? adoption.apply(saveTo.in(stdio()), this::say) : adoption.plan();
         if (!result.copiedAgain().isEmpty()) {
             notes.add("compaction or retention has passed the common records, so these partitions are copied whole: "
                     + Mirror.names(result.copiedAgain()));
