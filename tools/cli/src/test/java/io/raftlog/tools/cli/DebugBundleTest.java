@@ -46,6 +46,7 @@ class DebugBundleTest {
             assertThat(running.get("missing.txt")).isEmpty();
             assertThat(running.get("cluster/nodes.json")).contains(cluster.clusterId());
             assertThat(running.get("cluster/topics.json")).contains("orders");
+            assertThat(running.get("cluster/visibility.txt")).contains("may describe everything");
             assertThat(running.get("node-1/logs/node.log")).contains("starting node 1");
             assertThat(running.get("node-1/node.properties")).contains("node.id=1");
             assertThat(running.get("node-1/metrics.txt")).contains("raftlog_node_ready");

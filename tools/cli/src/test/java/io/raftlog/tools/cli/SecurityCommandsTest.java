@@ -18,6 +18,8 @@ import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.local.SecuredNodes;
 import java.io.IOException;
 import java.io.StringReader;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -258,6 +260,11 @@ class SecurityCommandsTest {
                 .contains("describe topic '*'")
                 .doesNotContain("no topic is mirrored");
         narrow.fails(DENIED, "transaction describe other");
+        narrow.run("debug bundle --to narrow.zip");
+        try (FileSystem bundle = FileSystems.newFileSystem(folder.resolve("narrow.zip"))) {
+            assertThat(Files.readString(bundle.getPath("cluster/visibility.txt")))
+                    .contains("may not describe all");
+        }
     }
 
     private Path auditLog() throws IOException {

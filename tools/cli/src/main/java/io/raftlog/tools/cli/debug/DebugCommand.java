@@ -7,6 +7,7 @@ import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.common.OwnerOnly;
+import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.Version;
 import io.raftlog.tools.admin.Units;
@@ -14,6 +15,7 @@ import io.raftlog.tools.admin.cluster.HealthView;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Json;
+import io.raftlog.tools.admin.security.Visibility;
 import io.raftlog.tools.cli.command.InstalledNode;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -195,6 +197,16 @@ public final class DebugCommand {
             bundle.add("cluster/topics.json", () -> Json.indented(topics.call()));
             bundle.add("cluster/groups.json", () -> Json.indented(query(cluster, Admin::listGroups)));
             bundle.add("cluster/transactions.json", () -> Json.indented(query(cluster, Admin::listTransactions)));
+            bundle.add(
+                    "cluster/visibility.txt",
+                    () -> query(cluster, CreateBundle::visibilityOf)
+                            .caveat()
+                            .orElse("this user may describe everything"));
+        }
+
+        private static CompletableFuture<Visibility> visibilityOf(Admin admin) {
+            return Visibility.of(
+                    admin.security(), ResourceType.TOPIC, ResourceType.GROUP, ResourceType.TRANSACTIONAL_ID);
         }
 
         private <T> T query(Callable<ClientConfig> cluster, Function<Admin, CompletableFuture<T>> request)

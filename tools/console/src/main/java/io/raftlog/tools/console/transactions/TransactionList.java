@@ -64,8 +64,8 @@ public record TransactionList(
                 .findFirst()
                 .orElseThrow(() -> CommandFailure.of(
                         ErrorCode.NOT_FOUND,
-                        "no transaction of " + Cells.id(id) + " is open",
-                        "it has ended, or is about to"));
+                        "no transaction of " + Cells.id(id) + " is listed as open",
+                        request.watch().caveat().orElse("it has ended, or is about to")));
         if (request.mode() == ChangeMode.APPLY) {
             if (!request.param(STARTED_AT).equals(open.startedAt().toString())) {
                 throw CommandFailure.of(
