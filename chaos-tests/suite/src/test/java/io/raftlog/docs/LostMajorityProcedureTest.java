@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.docs.OperationsClients.Loss;
 import io.raftlog.tier.LongRunning;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.MatchResult;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the commands of {@code docs/how-to/lost-majority.md} on simulated machines.
+ * Runs the commands of {@code docs/how-to/lost-majority.md} from the archive under a real systemd.
  * {@link OperationsClients} keep running on a separate machine, and must continue after the recovery.
  */
 @LongRunning("three nodes on network hosts, of which two are lost")
@@ -42,8 +43,11 @@ class LostMajorityProcedureTest {
         assertThat(steps).hasSize(4);
         assertThat(Repository.read(PAGE)).as("steps that no test runs").doesNotContain("```sh", "<!--");
 
-        try (NetworkHosts hosts = NetworkHosts.on(folder, 4)) {
-            List.of("rl1", "rl2", "rl3").forEach(machine -> hosts.run(machine, installAndStart));
+        try (NetworkHosts network = NetworkHosts.on(folder, 4)) {
+            var hosts = new ArchiveHosts(network, ReleaseFiles.get().archive(), folder);
+            for (String machine : List.of("rl1", "rl2", "rl3")) {
+                hosts.run(machine, installAndStart);
+            }
             hosts.run("rl1", setup.get(2) + """
                     raftlog topic create single --partitions 3 --replicas 1
                     seq 30 | sed 's/.*/& &/' | raftlog produce single -f '%k %v\\n'
@@ -53,12 +57,13 @@ class LostMajorityProcedureTest {
                     for partition in 0 1 2; do raftlog produce large -p $partition --input lines -o json; done
                     raftlog backup --to backups
                     """);
-            var clients = OperationsClients.start(hosts, "rl4", Loss.POSSIBLE, folder);
+            hosts.run("rl1", OperationsClients.ALLOW);
+            var clients = OperationsClients.start(network, "rl4", Loss.POSSIBLE, folder);
             clients.check("the start");
             hosts.run("rl3", "systemctl stop raftlog");
             hosts.replace("rl2");
             // Kill the survivor without a clean shutdown, so that most of its metadata is only in its Raft log.
-            hosts.run("rl1", "kill -9 $(cat /var/raftlog.pid); systemctl restart raftlog");
+            hosts.run("rl1", "systemctl kill --signal KILL raftlog; systemctl restart raftlog");
 
             String plan = run(hosts, steps.get(0));
             assertThat(plan)
@@ -73,7 +78,7 @@ class LostMajorityProcedureTest {
             assertThat(hosts.run(steps.get(1).group(1), apply + """
                              >applied 2>&1 & command=$!
                             until grep -qs recovering applied || ! kill -0 $command; do sleep 0.05; done
-                            kill -9 $(cat /var/raftlog.pid); systemctl restart raftlog
+                            systemctl kill --signal KILL raftlog; systemctl restart raftlog
                             wait $command || true
                             cat applied
                             """))
@@ -84,11 +89,9 @@ class LostMajorityProcedureTest {
             aBackupHasTheRecoveredHistory(hosts);
 
             hosts.run("rl2", installAndStart);
-            assertThat(hosts.run("rl3", """
-                            systemctl start raftlog
-                            until [ -s /var/raftlog.status ]; do sleep 0.1; done
-                            echo "status $(cat /var/raftlog.status)"; cat /var/journal
-                            """)).contains("status 78", "RL-4041");
+            hosts.run("rl3", "systemctl start raftlog");
+            assertThat(hosts.awaitFailure("rl3")).isEqualTo("78");
+            assertThat(hosts.run("rl3", "journalctl --unit raftlog")).contains("RL-4041");
             run(hosts, steps.get(2));
             run(hosts, steps.get(3));
 
@@ -102,7 +105,7 @@ class LostMajorityProcedureTest {
      * The backup from before the loss has a file for each partition. Only the survivor's partition still has those
      * records, so a new backup may reuse only that file.
      */
-    private static void aBackupHasTheRecoveredHistory(NetworkHosts hosts) {
+    private static void aBackupHasTheRecoveredHistory(ArchiveHosts hosts) throws IOException {
         hosts.run("rl1", """
                 for partition in 0 1 2; do echo new | raftlog produce large -p $partition; done
                 raftlog backup --to backups
@@ -117,7 +120,7 @@ class LostMajorityProcedureTest {
                 .hasSize(2);
     }
 
-    private static String run(NetworkHosts hosts, MatchResult step) {
+    private static String run(ArchiveHosts hosts, MatchResult step) throws IOException {
         return hosts.run(step.group(1), step.group(2));
     }
 }

@@ -5,12 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.fault.net.NodeCables;
 import io.raftlog.fault.system.SystemTool;
-import io.raftlog.release.PreviousRelease;
 import io.raftlog.tls.ClusterAuthority;
-import io.raftlog.tools.Version;
-import io.raftlog.tools.cluster.NodeClassPath;
 import io.raftlog.tools.cluster.NodeLocation;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,19 +22,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.jar.Attributes;
-import java.util.jar.JarOutputStream;
-import java.util.jar.Manifest;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /**
- * Simulates machines named rl1, rl2 and so on, using network, process and mount namespaces. Each machine's working
- * directory contains a raftlog archive with the real launcher, which runs the current build, and the same {@code cluster.pem}. Changes to {@code /etc},
- * {@code /opt}, {@code /usr/local} and {@code /var} are kept in memory, and discarded with the machine. Only {@code
- * /var/log} is in the test's directory, so that it can be read after a failure. Requires root; see {@link
- * #unavailable}.
+ * Simulates machines named rl1, rl2 and so on, using network, process and mount namespaces. Each machine's working directory contains the
+ * same {@code cluster.pem}. Changes to {@code /etc}, {@code /opt}, {@code /usr/local} and {@code /var} are kept in memory, and discarded with
+ * the machine. Only {@code /var/log} is in the test's directory, so that it can be read after a failure. Nodes run on them in {@link Podman},
+ * or in a {@link SystemdHost}. Requires root; see {@link #unavailable}.
  *
  * <p>Confined to one thread.
  */
@@ -60,60 +50,25 @@ final class NetworkHosts implements AutoCloseable {
                 mount -t overlay overlay -o "lowerdir=/$folder,upperdir=$1/new/$folder,workdir=$1/work/$folder" "/$folder"
             done
             hostname "$2"
-            mkdir -p /etc/systemd/system /var/download "$1-log"
+            mkdir -p /var/download "$1-log"
             mount --bind "$1-log" /var/log
             rm -rf /var/log/*
-            ln -s log/journal.txt /var/journal
-            tar -czf "/var/download/$5.tar.gz" -C "$3" "$5"
+            mount --bind -o ro "$1-hosts" /etc/hosts
             cp "$3/cluster.pem" /var/download
-            cp "$4" /usr/local/bin/systemctl
             echo "$2 is on"
             # The shell stays process 1, because it reaps orphans.
             cat
             exit
             """;
 
-    /**
-     * A fake {@code systemctl} that supports only the commands used in docs/how-to. It does not restart a node,
-     * but writes its exit status to {@code /var/raftlog.status}, and its output to {@code /var/journal}.
-     */
-    private static final String SYSTEMCTL = """
-            #!/bin/sh
-            set -eu
-            unit=/etc/systemd/system/raftlog.service
-            pid=/var/raftlog.pid
-            status=/var/raftlog.status
-            case "$*" in
-            *stop* | *restart* | disable*)
-                # The node may have exited just now, before its status is written.
-                [ -s $status ] || kill "$(cat $pid)" || true
-                until [ -s $status ]; do sleep 0.1; done
-                ;;
-            esac
-            case "$*" in
-            *start* | enable*)
-                export LOGS_DIRECTORY="/var/log/$(sed -n 's/^LogsDirectory=//p' $unit)"
-                rm -f $pid $status
-                setsid sh -c "$(sed -n 's/^ExecStart=//p' $unit) &"' echo $! >$0; wait $!; echo $? >$1' $pid $status \\
-                    </dev/null >>/var/journal 2>&1 &
-                until [ -s $pid ]; do sleep 0.1; done
-                ;;
-            esac
-            """;
-
     private final Path folder;
     private final NodeCables cables;
-
-    /** The version whose archive a new machine has. */
-    private final String version;
-
     private final Map<String, Process> machines = new LinkedHashMap<>();
     private final Map<String, String> addresses = new LinkedHashMap<>();
     private final Map<String, String> clusterNames = new LinkedHashMap<>();
     private final List<Cgroup> cgroups = new ArrayList<>();
 
-    private NetworkHosts(Path folder, NodeCables cables, String version) {
-        this.version = version;
+    private NetworkHosts(Path folder, NodeCables cables) {
         this.folder = folder;
         this.cables = cables;
     }
@@ -126,29 +81,10 @@ final class NetworkHosts implements AutoCloseable {
 
     /** @param folder the directory for the machines' files */
     static NetworkHosts on(Path folder, int count) throws IOException {
-        writeThisBuild(folder);
-        return on(folder, count, Version.current());
-    }
-
-    /** Like {@link #on(Path, int)}, but the machines have the archive of the previous release. See {@link #downloadThisBuild}. */
-    static NetworkHosts on(Path folder, int count, PreviousRelease previous) throws IOException {
-        Path released = previous.distribution();
-        writeDistribution(
-                folder,
-                previous.version(),
-                released,
-                released.resolve("lib/jvm.options"),
-                released.resolve("lib/raftlog-cli-" + previous.version() + ".jar")
-                        .toString());
-        writeThisBuild(folder);
-        return on(folder, count, previous.version());
-    }
-
-    private static NetworkHosts on(Path folder, int count, String version) throws IOException {
         OwnerOnly.write(
                 folder.resolve("cluster.pem"),
                 ClusterAuthority.create(Instant.now()).toPem());
-        var hosts = new NetworkHosts(folder, NodeCables.create(count), version);
+        var hosts = new NetworkHosts(folder, NodeCables.create(count));
         try {
             for (int number = 1; number <= count; number++) {
                 hosts.start(number);
@@ -161,49 +97,9 @@ final class NetworkHosts implements AutoCloseable {
         }
     }
 
-    private static void writeThisBuild(Path folder) throws IOException {
-        writeDistribution(
-                folder,
-                Version.current(),
-                Repository.ROOT.resolve("tools/src/main/dist"),
-                Repository.ROOT.resolve("tools/local/src/main/resources/io/raftlog/tools/cluster/jvm.options"),
-                NodeClassPath.ofThisBuild());
-    }
-
-    /**
-     * Writes the files of a raftlog distribution archive. Its main jar has only a manifest, which names the class path.
-     *
-     * @param source the directory with {@code bin} and {@code conf}
-     */
-    private static void writeDistribution(Path folder, String version, Path source, Path jvmOptions, String classPath)
-            throws IOException {
-        Path content = folder.resolve("raftlog-" + version);
-        Path bin = Files.createDirectories(content.resolve("bin"));
-        Path command = Files.copy(source.resolve("bin/raftlog"), bin.resolve("raftlog"));
-        command.toFile().setExecutable(true);
-        Files.writeString(
-                Files.createDirectories(content.resolve("conf")).resolve("server-jvm.options"),
-                Files.readString(source.resolve("conf/server-jvm.options")) + SMALL_JVM + "\n");
-        var manifest = new Manifest();
-        manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
-        manifest.getMainAttributes()
-                .put(
-                        Attributes.Name.CLASS_PATH,
-                        Stream.of(classPath.split(File.pathSeparator))
-                                .map(entry -> Path.of(entry).toUri().toString())
-                                .collect(Collectors.joining(" ")));
-        Path jar = Files.createDirectories(content.resolve("lib")).resolve("raftlog-cli-" + version + ".jar");
-        new JarOutputStream(Files.newOutputStream(jar), manifest).close();
-        Files.copy(jvmOptions, jar.resolveSibling("jvm.options"));
-        Path systemd = Files.createDirectories(content.resolve("systemd"));
-        Files.writeString(
-                systemd.resolve("raftlog.service"), Repository.read("tools/release/src/systemd/raftlog.service"));
-    }
-
     private void start(int number) throws IOException {
         String name = "rl" + number;
-        Path systemctl = Files.writeString(folder.resolve("systemctl"), SYSTEMCTL);
-        systemctl.toFile().setExecutable(true);
+        writeNames(hostsFile(name), "");
         Process machine = new ProcessBuilder(
                         "nsenter",
                         "--net=/run/netns/" + networkNamespace(name),
@@ -220,9 +116,7 @@ final class NetworkHosts implements AutoCloseable {
                         "machine",
                         Files.createDirectory(folder.resolve(name)).toString(),
                         name,
-                        folder.toString(),
-                        systemctl.toString(),
-                        "raftlog-" + version)
+                        folder.toString())
                 .redirectErrorStream(true)
                 .start();
         machines.put(name, machine);
@@ -253,6 +147,11 @@ final class NetworkHosts implements AutoCloseable {
         return folder.resolve("hosts");
     }
 
+    /** The {@code /etc/hosts} of a machine. */
+    Path hostsFile(String machine) {
+        return folder.resolve(machine + "-hosts");
+    }
+
     /** Replaces the lines that a cluster has in {@code /etc/hosts}, on all machines and in all containers. */
     void publishNames(String cluster, String lines) throws IOException {
         if (!lines.equals(clusterNames.put(cluster, lines))) {
@@ -263,16 +162,19 @@ final class NetworkHosts implements AutoCloseable {
     /** Writes {@code /etc/hosts}. On a machine, its own name resolves to a loopback address, as on Debian. */
     private void publishNames() throws IOException {
         for (String machine : machines.keySet()) {
-            run(machine, "echo " + quote(names(machine)) + " >/etc/hosts.new; mv /etc/hosts.new /etc/hosts");
+            writeNames(hostsFile(machine), names(machine));
         }
-        // A mounted file does not follow a rename. It is padded and not truncated, so that no reader finds it empty.
-        String names = names("");
+        writeNames(hostsFile(), names(""));
+    }
+
+    /** A mounted file does not follow a rename. It is padded and not truncated, so that no reader finds it empty. */
+    private static void writeNames(Path file, String names) throws IOException {
         Files.writeString(
-                hostsFile(),
+                file,
                 names + "\n".repeat(HOSTS_FILE_BYTES - names.length()),
                 StandardOpenOption.CREATE,
                 StandardOpenOption.WRITE);
-        Files.setPosixFilePermissions(hostsFile(), PosixFilePermissions.fromString("rw-r--r--"));
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
     }
 
     private String names(String machine) {
@@ -284,10 +186,14 @@ final class NetworkHosts implements AutoCloseable {
 
     /** Waits for a condition on the machines. An assertion that fails in it ends the wait. */
     static void await(String description, Callable<Boolean> condition) {
+        await(description, Duration.ofMinutes(5), condition);
+    }
+
+    static void await(String description, Duration timeout, Callable<Boolean> condition) {
         Awaitility.await(description)
                 .pollInSameThread()
                 .pollInterval(Duration.ofSeconds(1))
-                .atMost(Duration.ofMinutes(5))
+                .atMost(timeout)
                 .until(condition);
     }
 
@@ -328,11 +234,6 @@ final class NetworkHosts implements AutoCloseable {
         builder.environment().keySet().removeIf(name -> name.startsWith("RAFTLOG_"));
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
         return builder;
-    }
-
-    /** Puts the archive of this build into the machine's working directory. */
-    void downloadThisBuild(String machine) {
-        run(machine, "tar -czf raftlog-%1$s.tar.gz -C '%2$s' raftlog-%1$s".formatted(Version.current(), folder));
     }
 
     private Process process(String machine) {

@@ -47,6 +47,9 @@ import org.jspecify.annotations.Nullable;
  * even of a single send, ends the program, unless it runs with {@link Loss#POSSIBLE}.
  */
 final class OperationsClients {
+    /** A script that gives the program's user its permissions. */
+    static final String ALLOW = "raftlog acl add load all topic '*'; raftlog acl add load all group '*'";
+
     private static final String CHECKED = "checked";
     private static final String TOPIC = "load";
     private static final int PARTITIONS = 4;
@@ -85,9 +88,8 @@ final class OperationsClients {
 
     private OperationsClients() {}
 
-    /** Starts the program against the cluster of rl1, rl2 and rl3. Its standard error goes to {@code folder}. */
+    /** Starts the program against the cluster of rl1, rl2 and rl3, after {@link #ALLOW}. Its standard error goes to {@code folder}. */
     static Running start(NetworkHosts hosts, String machine, Loss loss, Path folder) throws IOException {
-        hosts.run("rl1", "raftlog acl add load all topic '*'; raftlog acl add load all group '*'");
         return start(hosts, machine, "rl1:9401,rl2:9401,rl3:9401 rl1:9092,rl2:9092,rl3:9092 " + loss, folder);
     }
 

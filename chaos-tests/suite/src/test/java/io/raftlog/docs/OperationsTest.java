@@ -7,17 +7,20 @@ import io.raftlog.docs.OperationsClients.Loss;
 import io.raftlog.release.PreviousRelease;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.Version;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the commands of {@code docs/how-to} on simulated machines, while {@link OperationsClients} write and read
+ * Runs the commands of {@code docs/how-to} from the archive under a real systemd, while {@link OperationsClients} write and read
  * on a separate machine.
  */
 @LongRunning("four nodes on network hosts, which are replaced, removed and upgraded")
@@ -47,46 +50,53 @@ class OperationsTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
-    @Test
-    void theDocumentedCommandsWork() throws Exception {
-        assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
-        String page = Repository.readAll(PAGES);
-        try (NetworkHosts hosts = NetworkHosts.on(folder, 5)) {
-            runWithClients(hosts, "rl5", steps(page));
+    private NetworkHosts network;
+    private ArchiveHosts hosts;
 
-            assertThat(hosts.run(
-                            "rl1",
-                            "find /var/lib/raftlog /var/log/raftlog /var/backups/raftlog /etc/raftlog/*.pem raftlog-bundle-*.zip"
-                                    + " -ignore_readdir_race -perm /077"))
-                    .as("files that other users can access")
-                    .isEmpty();
-            assertThat(hosts.run("rl1", "cat /var/log/raftlog/node.log")).contains("orders/1");
-            assertThat(hosts.run("rl1", "cat /etc/raftlog/node.properties"))
-                    .isEqualTo(FILE.matcher(page)
-                            .results()
-                            .findFirst()
-                            .orElseThrow()
-                            .group(1));
-            assertThat(hosts.run("rl1", "raftlog consume orders -e"))
-                    .isEqualTo(hosts.run("rl1", "raftlog consume orders -e -b rl4:9401 --security-file cluster.pem"))
-                    .containsOnlyOnce("hello");
+    @BeforeEach
+    void start() throws IOException {
+        assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
+        network = NetworkHosts.on(folder, 5);
+    }
+
+    @AfterEach
+    void stop() {
+        if (network != null) {
+            network.close();
         }
     }
 
     @Test
+    void theDocumentedCommandsWork() throws Exception {
+        String page = Repository.readAll(PAGES);
+        hosts = new ArchiveHosts(network, ReleaseFiles.get().archive(), folder);
+        runWithClients(steps(page));
+
+        assertThat(hosts.run(
+                        "rl1",
+                        "find /var/lib/raftlog /var/log/raftlog /var/backups/raftlog /etc/raftlog/*.pem raftlog-bundle-*.zip"
+                                + " -ignore_readdir_race -perm /077"))
+                .as("files that other users can access")
+                .isEmpty();
+        assertThat(hosts.run("rl1", "cat /var/log/raftlog/node.log")).contains("orders/1");
+        assertThat(hosts.run("rl1", "cat /etc/raftlog/node.properties"))
+                .isEqualTo(
+                        FILE.matcher(page).results().findFirst().orElseThrow().group(1));
+        assertThat(hosts.run("rl1", "raftlog consume orders -e"))
+                .isEqualTo(hosts.run("rl1", "raftlog consume orders -e -b rl4:9401 --security-file cluster.pem"))
+                .containsOnlyOnce("hello");
+    }
+
+    @Test
     void thePreviousReleaseIsUpgradedAndRolledBackAsDocumented() throws Exception {
-        assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
         String page = Repository.read(UPGRADE_PAGE);
         List<MatchResult> steps =
                 new ArrayList<>(steps(Repository.readAll(PAGES)).subList(0, STEPS_BEFORE_CLIENTS));
         steps.addAll(steps(page));
-        try (NetworkHosts hosts = NetworkHosts.on(folder, 4, PreviousRelease.get())) {
-            runWithClients(hosts, "rl4", steps);
+        hosts = new ArchiveHosts(network, ArchiveHosts.archiveOf(PreviousRelease.get(), folder), folder);
+        runWithClients(steps);
 
-            // A node that runs from class files, as under "mvn test", does not know its version.
-            String progress = hosts.run("rl1", "raftlog cluster upgrade").replace("unpackaged", Version.current());
-            assertThat(page).containsIgnoringWhitespaces(progress);
-        }
+        assertThat(page).containsIgnoringWhitespaces(hosts.run("rl1", "raftlog cluster upgrade"));
     }
 
     private static List<MatchResult> steps(String page) {
@@ -95,14 +105,15 @@ class OperationsTest {
         return steps;
     }
 
-    private void runWithClients(NetworkHosts hosts, String clientMachine, List<MatchResult> steps) throws Exception {
+    private void runWithClients(List<MatchResult> steps) throws Exception {
         for (MatchResult step : steps.subList(0, STEPS_BEFORE_CLIENTS)) {
-            run(hosts, step, steps);
+            run(step, steps);
         }
-        var clients = OperationsClients.start(hosts, clientMachine, Loss.NONE, folder);
+        hosts.run("rl1", OperationsClients.ALLOW);
+        var clients = OperationsClients.start(network, "rl5", Loss.NONE, folder);
         clients.check("the start");
         for (MatchResult step : steps.subList(STEPS_BEFORE_CLIENTS, steps.size())) {
-            run(hosts, step, steps);
+            run(step, steps);
             // Check only after code blocks. After an event such as a lost machine, the cluster may be unavailable
             // until the next block has run.
             if (step.group(1) != null) {
@@ -111,35 +122,33 @@ class OperationsTest {
         }
     }
 
-    private static void run(NetworkHosts hosts, MatchResult step, List<MatchResult> steps) throws Exception {
+    private void run(MatchResult step, List<MatchResult> steps) throws Exception {
         boolean isBlock = step.group(1) != null;
         for (String machine : step.group(isBlock ? 1 : 3).split(", ")) {
             if (isBlock) {
                 hosts.run(machine, step.group(2));
             } else {
-                applyEvent(hosts, machine, step.group(4), steps);
+                applyEvent(machine, step.group(4), steps);
             }
         }
     }
 
-    private static void applyEvent(NetworkHosts hosts, String machine, String what, List<MatchResult> steps)
-            throws Exception {
+    private void applyEvent(String machine, String what, List<MatchResult> steps) throws Exception {
         switch (what) {
-            case "moves" -> hosts.move(machine);
+            case "moves" -> network.move(machine);
             case "is replaced" -> {
                 hosts.replace(machine);
                 hosts.run(machine, steps.get(0).group(2));
                 hosts.run(machine, steps.get(1).group(2));
             }
             case "gets raftlog" -> hosts.run(machine, steps.get(0).group(2));
-            case "has stopped for good" -> hosts.run(machine, """
-                        until [ -s /var/raftlog.status ]; do sleep 0.1; done
-                        grep ^RestartPreventExitStatus= /etc/systemd/system/raftlog.service | grep -wf /var/raftlog.status
-                        """);
-            case "download the new version" -> hosts.downloadThisBuild(machine);
-            case "run the new version" -> assertRuns(hosts, machine, Version.current());
+            case "has stopped for good" ->
+                assertThat(hosts.awaitFailure(machine)).isEqualTo("78");
+            case "download the new version" ->
+                hosts.host(machine).download(ReleaseFiles.get().archive());
+            case "run the new version" -> assertRuns(machine, Version.current());
             case "runs the old version" ->
-                assertRuns(hosts, machine, PreviousRelease.get().version());
+                assertRuns(machine, PreviousRelease.get().version());
             case "is a new cluster" -> {
                 hosts.replace(machine);
                 hosts.run(machine, steps.get(0).group(2));
@@ -152,8 +161,8 @@ class OperationsTest {
         }
     }
 
-    private static void assertRuns(NetworkHosts hosts, String machine, String version) {
-        assertThat(hosts.run(machine, "cat /proc/$(cat /var/raftlog.pid)/cmdline"))
+    private void assertRuns(String machine, String version) throws IOException {
+        assertThat(hosts.run(machine, "cat /proc/$(systemctl show --value --property MainPID raftlog)/cmdline"))
                 .contains("raftlog-cli-" + version + ".jar");
     }
 }

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The container image and the Debian package, as the module {@code tools/release} packs them from the built distribution. */
-record ReleaseFiles(Path image, Path debianPackage) {
+/** The archive, the container image and the Debian package, as the module {@code tools/release} packs them from the built distribution. */
+record ReleaseFiles(Path archive, Path image, Path debianPackage) {
     private static final long TIMEOUT_MINUTES = 10;
     private static final List<String> SOURCES =
             List.of("tools/target/dist", "tools/release/pom.xml", "tools/release/src");
@@ -20,9 +20,10 @@ record ReleaseFiles(Path image, Path debianPackage) {
     static ReleaseFiles get() throws IOException, InterruptedException {
         Path target = Files.createDirectories(Repository.ROOT.resolve("tools/release/target"));
         var files = new ReleaseFiles(
+                target.resolve("raftlog-" + Version.current() + ".tar.gz"),
                 target.resolve("raftlog-" + Version.current() + "-image.tar"),
                 target.resolve("raftlog_" + Version.current() + "_all.deb"));
-        if (!isCurrent(files.image()) || !isCurrent(files.debianPackage())) {
+        if (!isCurrent(files.archive()) || !isCurrent(files.image()) || !isCurrent(files.debianPackage())) {
             pack(target.resolve("pack.log"));
         }
         return files;

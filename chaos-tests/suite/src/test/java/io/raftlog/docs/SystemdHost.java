@@ -53,6 +53,9 @@ final class SystemdHost {
             exec env -i container=other /lib/systemd/systemd 3>&-
             """;
 
+    /** A script that gives the node's unit {@link NetworkHosts#SMALL_JVM}. */
+    static final String LIMIT_JVM = "echo 'RAFTLOG_JAVA_OPTS=\"" + NetworkHosts.SMALL_JVM + "\"' >/etc/default/raftlog";
+
     private static final String PID = "$(cat /var/systemd/pid)";
 
     private final NetworkHosts hosts;
@@ -70,7 +73,7 @@ final class SystemdHost {
                         BOOT.formatted(
                                 quote(DEBIAN.toString()),
                                 quote(hosts.newCgroup().toString()),
-                                quote(hosts.hostsFile().toString()),
+                                quote(hosts.hostsFile(machine).toString()),
                                 quote(INIT)))
                 .redirectErrorStream(true)
                 .redirectOutput(folder.resolve(machine + "-systemd.txt").toFile())
@@ -89,7 +92,8 @@ final class SystemdHost {
     String run(String script) {
         return hosts.run(
                 machine,
-                "nsenter --all --target " + PID + " env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin sh -euc "
+                "nsenter --all --target " + PID
+                        + " env -i HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin sh -euc "
                         + quote("trap '[ $? = 0 ] || journalctl --lines 40' EXIT; cd\n" + script));
     }
 
@@ -102,8 +106,7 @@ final class SystemdHost {
     String installPackage() throws IOException, InterruptedException {
         Path file = ReleaseFiles.get().debianPackage();
         download(file);
-        return run("dpkg --install %s </dev/null; echo 'RAFTLOG_JAVA_OPTS=\"%s\"' >/etc/default/raftlog"
-                .formatted(file.getFileName(), NetworkHosts.SMALL_JVM));
+        return run("dpkg --install " + file.getFileName() + " </dev/null\n" + LIMIT_JVM);
     }
 
     /** Returns a property of a unit, such as {@code ActiveState}. */

@@ -7,6 +7,7 @@ import io.raftlog.tier.LongRunning;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
@@ -23,7 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 class UnreachablePortsTest {
     private static final List<String> MACHINES = List.of("rl1", "rl2", "rl3");
     private static final String CONFIG = "/etc/raftlog/node.properties";
-    private static final String JOURNAL = "cat /var/journal";
+    private static final String JOURNAL = "journalctl --quiet --output cat --identifier raftlog --since $(cat since)";
+    private static final String CLEAR_JOURNAL = "date +@%s.%6N >since";
     private static final String HEALTH = get("/health/cluster");
     private static final String READY = get("/health/ready");
 
@@ -33,84 +35,94 @@ class UnreachablePortsTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
+    private NetworkHosts network;
+    private ArchiveHosts hosts;
+
     @Test
     void nodesReportWhyTheyCannotReachEachOther() throws Exception {
         assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
-        try (NetworkHosts hosts = NetworkHosts.on(folder, 3)) {
-            MACHINES.forEach(machine -> hosts.run(machine, """
-                    tar -xzf raftlog-*.tar.gz -C /opt
-                    ln -s /opt/raftlog-* /opt/raftlog
-                    cp /opt/raftlog/systemd/raftlog.service /etc/systemd/system/
-                    /opt/raftlog/bin/raftlog setup --security-off --cluster prod --nodes rl1,rl2,""" + hosts.address("rl3")));
+        try (NetworkHosts started = NetworkHosts.on(folder, 3)) {
+            network = started;
+            hosts = new ArchiveHosts(network, ReleaseFiles.get().archive(), folder);
+            for (String machine : MACHINES) {
+                hosts.run(machine, CLEAR_JOURNAL);
+                hosts.run(machine, """
+                        tar -xzf raftlog-*.tar.gz -C /opt
+                        ln -s /opt/raftlog-* /opt/raftlog
+                        cp /opt/raftlog/systemd/raftlog.service /etc/systemd/system/
+                        useradd --system raftlog
+                        /opt/raftlog/bin/raftlog setup --security-off --cluster prod --nodes rl1,rl2,""" + network.address("rl3"));
+            }
 
             // Each case starts from the state that the previous one has left.
-            aNodeListensWhereNoOtherCanReachIt(hosts);
-            aNodeCannotWriteItsLog(hosts);
-            aFirewallBlocksEachPort(hosts);
-            aCableIsPulled(hosts);
-            nodesLackAPortOrAdvertiseAnUnknownName(hosts);
-            machinesMove(hosts);
+            aNodeListensWhereNoOtherCanReachIt();
+            aNodeCannotWriteItsLog();
+            aFirewallBlocksEachPort();
+            aCableIsPulled();
+            nodesLackAPortOrAdvertiseAnUnknownName();
+            machinesMove();
         }
     }
 
-    private static void aNodeListensWhereNoOtherCanReachIt(NetworkHosts hosts) {
+    private void aNodeListensWhereNoOtherCanReachIt() throws IOException {
         hosts.run("rl1", "echo raft.listen=127.0.0.1:9501 >>" + CONFIG + "; systemctl start raftlog");
 
-        await(hosts, "rl1", JOURNAL, "set raft.listen to an address that the other nodes can reach");
-        await(hosts, "rl1", "cat /var/log/raftlog/node.log", "the node listens on 127.0.0.1:9501");
-        await(hosts, "rl1", HEALTH, "other nodes connect to node 1 at rl1:9501");
+        await("rl1", JOURNAL, "set raft.listen to an address that the other nodes can reach");
+        await("rl1", "cat /var/log/raftlog/node.log", "the node listens on 127.0.0.1:9501");
+        await("rl1", HEALTH, "other nodes connect to node 1 at rl1:9501");
     }
 
-    private static void aNodeCannotWriteItsLog(NetworkHosts hosts) {
-        restart(hosts, "rl1", "sed -i /raft.listen/d " + CONFIG);
-        hosts.run("rl2", "touch /var/log/raftlog; systemctl start raftlog");
+    private void aNodeCannotWriteItsLog() throws IOException {
+        restart("rl1", "sed -i /raft.listen/d " + CONFIG);
+        hosts.run(
+                "rl2", "sed -i 's|\"$| -Draftlog.log.dir=/usr/logs\"|' /etc/default/raftlog; systemctl start raftlog");
         hosts.run("rl3", "systemctl start raftlog");
 
-        await(hosts, "rl2", JOURNAL, "logging to standard error, because /var/log/raftlog cannot", "the node is ready");
-        awaitHealthy(hosts);
+        await("rl2", JOURNAL, "logging to standard error, because /usr/logs cannot", "the node is ready");
+        awaitHealthy();
     }
 
-    private static void aFirewallBlocksEachPort(NetworkHosts hosts) {
+    private void aFirewallBlocksEachPort() throws IOException {
         String drop = "ip rule add pref 1 ipproto tcp sport %d blackhole";
-        String notice = "node 3 runs, but node 1 cannot connect to its %s port at " + hosts.address("rl3");
+        String notice = "node 3 runs, but node 1 cannot connect to its %s port at " + network.address("rl3");
 
-        hosts.run("rl3", drop.formatted(9092));
-        await(hosts, "rl1", JOURNAL, notice.formatted("Kafka"), "kafka.listen and kafka.advertised");
-        await(hosts, "rl1", HEALTH, "status 503", notice.formatted("Kafka"));
+        network.run("rl3", drop.formatted(9092));
+        await("rl1", JOURNAL, notice.formatted("Kafka"), "kafka.listen and kafka.advertised");
+        await("rl1", HEALTH, "status 503", notice.formatted("Kafka"));
 
-        hosts.run("rl3", drop.formatted(9401));
-        await(hosts, "rl1", JOURNAL, notice.formatted("client"), "firewalls, and listen and advertised");
-        hosts.run("rl3", drop.formatted(9501));
-        await(hosts, "rl1", JOURNAL, notice.formatted("Raft"), "firewalls, and raft.listen");
-        await(hosts, "rl1", HEALTH, "status 503", notice.formatted("client"), notice.formatted("Raft"));
+        network.run("rl3", drop.formatted(9401));
+        await("rl1", JOURNAL, notice.formatted("client"), "firewalls, and listen and advertised");
+        network.run("rl3", drop.formatted(9501));
+        await("rl1", JOURNAL, notice.formatted("Raft"), "firewalls, and raft.listen");
+        await("rl1", HEALTH, "status 503", notice.formatted("client"), notice.formatted("Raft"));
 
-        hosts.run("rl3", "for port in 9092 9401 9501; do ip rule del pref 1; done");
-        awaitHealthy(hosts);
+        network.run("rl3", "for port in 9092 9401 9501; do ip rule del pref 1; done");
+        awaitHealthy();
     }
 
-    private static void aCableIsPulled(NetworkHosts hosts) {
-        hosts.pullCable("rl1");
+    private void aCableIsPulled() throws IOException {
+        network.pullCable("rl1");
         // The node should notice within 5 s. The deadline is short, so that the test fails if the node relies on TCP's
         // own timeouts.
         eventually()
                 .atMost(Duration.ofSeconds(25))
-                .untilAsserted(() -> assertThat(hosts.run("rl1", READY))
+                .untilAsserted(() -> assertThat(network.run("rl1", READY))
                         .contains("status 503", "node 1 has no contact with a majority"));
-        await(hosts, "rl1", JOURNAL, "RL-4030 node 1 has no contact with a majority");
-        await(hosts, "rl2", READY, "status 200");
+        await("rl1", JOURNAL, "RL-4030 node 1 has no contact with a majority");
+        await("rl2", READY, "status 200");
 
-        hosts.plugCable("rl1");
-        assertThat(awaitHealthy(hosts)).noneMatch(notice -> notice.contains("firewalls"));
+        network.plugCable("rl1");
+        assertThat(awaitHealthy()).noneMatch(notice -> notice.contains("firewalls"));
     }
 
-    private static void nodesLackAPortOrAdvertiseAnUnknownName(NetworkHosts hosts) {
-        restart(hosts, "rl2", "rm /var/log/raftlog; sed -i /kafka.listen/d " + CONFIG);
-        restart(hosts, "rl3", "echo advertised=rl44:9401 >>" + CONFIG);
+    private void nodesLackAPortOrAdvertiseAnUnknownName() throws IOException {
+        restart("rl2", SystemdHost.LIMIT_JVM + "; sed -i /kafka.listen/d " + CONFIG);
+        restart("rl3", "echo advertised=rl44:9401 >>" + CONFIG);
 
         String noKafkaPort = "node 2 has no Kafka port (kafka.listen)";
-        await(hosts, "rl2", JOURNAL, noKafkaPort);
-        await(hosts, "rl3", JOURNAL, "at rl44:9401 (this machine cannot resolve the name): check advertised");
-        await(hosts, "rl1", HEALTH, "status 503", noKafkaPort, "(rl44:9401) is unreachable", "listen and advertised");
+        await("rl2", JOURNAL, noKafkaPort);
+        await("rl3", JOURNAL, "at rl44:9401 (this machine cannot resolve the name): check advertised");
+        await("rl1", HEALTH, "status 503", noKafkaPort, "(rl44:9401) is unreachable", "listen and advertised");
         assertThat(MACHINES)
                 .allSatisfy(machine -> assertThat(hosts.run(machine, JOURNAL)).doesNotContain("Exception"));
     }
@@ -119,61 +131,66 @@ class UnreachablePortsTest {
      * Moves rl3 and then rl2 as docs/how-to/machines.md says, and repairs their configurations. rl1 is not restarted.
      * Each node is stopped first, because a running node whose address changes would cause a justified notice.
      */
-    private static void machinesMove(NetworkHosts hosts) throws IOException {
+    private void machinesMove() throws IOException {
         hosts.run("rl3", "systemctl stop raftlog");
-        hosts.move("rl3");
-        restart(hosts, "rl3", """
+        network.move("rl3");
+        restart("rl3", """
                 sed -i '/listen=/d; /advertised=/d' %1$s
                 printf '%%s=%2$s:%%s\\n' listen 9401 raft.listen 9501 kafka.listen 9092 http.listen 9480 >>%1$s
-                """.formatted(CONFIG, hosts.address("rl3")));
-        await(hosts, "rl3", JOURNAL, "ready in");
+                """.formatted(CONFIG, network.address("rl3")));
+        await("rl3", JOURNAL, "ready in");
         // Ask rl3 for the cluster's health, so that rl3 opens a connection to rl2 before rl2 moves.
-        String health = HEALTH.replace("127.0.0.1", hosts.address("rl3"));
-        await(hosts, "rl3", health, "node 2 has no Kafka port");
+        String health = HEALTH.replace("127.0.0.1", network.address("rl3"));
+        await("rl3", health, "node 2 has no Kafka port");
 
         hosts.run("rl2", "systemctl stop raftlog");
-        hosts.move("rl2");
-        restart(hosts, "rl2", "echo kafka.listen=0.0.0.0:9092 >>" + CONFIG);
-        assertThat(awaitHealthy(hosts))
+        network.move("rl2");
+        restart("rl2", "echo kafka.listen=0.0.0.0:9092 >>" + CONFIG);
+        assertThat(awaitHealthy())
                 .as("notices that blame the operator")
                 .noneMatch(notice -> notice.contains("firewalls") || notice.contains("the node listens on"));
         // A node caches a name's address for five seconds. A new Raft connection shows that the old one has expired.
-        await(hosts, "rl3", "ss -Htn state established dport = :9501", hosts.address("rl2"));
-        assertThat(hosts.run("rl3", health))
+        await("rl3", "ss -Htn state established dport = :9501", network.address("rl2"));
+        assertThat(network.run("rl3", health))
                 .as("the first check after the move")
                 .contains("status 200");
     }
 
     /** Stops the node, runs the script, and starts the node with an empty journal. */
-    private static void restart(NetworkHosts hosts, String machine, String script) {
-        hosts.run(machine, "systemctl stop raftlog\n" + script + "\n: >/var/journal; systemctl start raftlog");
+    private void restart(String machine, String script) throws IOException {
+        hosts.run(machine, "systemctl stop raftlog\n" + script + "\n" + CLEAR_JOURNAL + "; systemctl start raftlog");
     }
 
     /**
      * Waits until the cluster is healthy, and the nodes have logged all their notices as resolved. Then empties the
      * journals, and returns the messages of those notices.
      */
-    private static List<String> awaitHealthy(NetworkHosts hosts) {
-        await(hosts, "rl1", HEALTH, "status 200");
+    private List<String> awaitHealthy() throws IOException {
+        await("rl1", HEALTH, "status 200");
         for (String machine : MACHINES) {
             eventually().untilAsserted(() -> {
                 String journal = hosts.run(machine, JOURNAL);
                 notices(journal).forEach(notice -> assertThat(journal).contains("is resolved; it was: " + notice));
             });
         }
-        return MACHINES.stream()
-                .flatMap(machine -> notices(hosts.run(machine, JOURNAL + "; : >/var/journal")).stream())
-                .toList();
+        List<String> notices = new ArrayList<>();
+        for (String machine : MACHINES) {
+            notices.addAll(notices(hosts.run(machine, JOURNAL + "; " + CLEAR_JOURNAL)));
+        }
+        return notices;
     }
 
     private static List<String> notices(String journal) {
         return NOTICE.matcher(journal).results().map(line -> line.group(1)).toList();
     }
 
-    /** Repeats the command until it prints all the texts. */
-    private static void await(NetworkHosts hosts, String machine, String command, String... texts) {
+    /** Repeats the command until it prints all the texts. The minimal Debian has no programs for the network, so these run outside. */
+    private void await(String machine, String command, String... texts) {
         eventually()
-                .untilAsserted(() -> assertThat(hosts.run(machine, command))
+                .untilAsserted(() -> assertThat(
+                                command.matches("(curl|ss) .*")
+                                        ? network.run(machine, command)
+                                        : hosts.run(machine, command))
                         .as("%s on %s", command, machine)
                         .contains(texts));
     }
