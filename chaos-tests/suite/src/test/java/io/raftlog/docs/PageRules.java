@@ -90,6 +90,7 @@ class PageRules {
         List<String> tested = new ArrayList<>(OperationsTest.PAGES);
         tested.add(OperationsTest.UPGRADE_PAGE);
         tested.add(LostMajorityProcedureTest.PAGE);
+        tested.add(DrillTest.PAGE);
         List<String> withSteps = new ArrayList<>();
         for (Path page : Repository.files(Repository.ROOT.resolve("docs/how-to") + "/", ".md")) {
             if (!matches(STEP, page).isEmpty()) {
