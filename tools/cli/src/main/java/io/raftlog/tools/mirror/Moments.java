@@ -7,6 +7,7 @@ import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.tools.admin.topic.MirrorStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -241,7 +243,18 @@ final class Moments {
         stored.clear();
         remember(reached);
         storedMs = round.timeMs();
-        return Optional.of(offsets);
+        return wasFenced(round) ? Optional.empty() : Optional.of(offsets);
+    }
+
+    /**
+     * Whether a topic has lost its mark since the round. A promotion changes the mark, and then reads the moments. So it may have missed one that was
+     * stored just now, and that moment's offsets would skip the input of the transactions which it removes.
+     */
+    private boolean wasFenced(Mirror.Checkpoint round) throws Exception {
+        Map<UUID, String> marks =
+                Workers.await(target.topics()).stream().collect(Collectors.toMap(Topic::id, MirrorStatus::sourceOf));
+        return followed(round).stream()
+                .anyMatch(plan -> !plan.mark().equals(marks.get(plan.copy().id())));
     }
 
     /** Whether the source may have replaced a value of the moment by a later one before it was copied. The target would then have neither. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.reflect.Reflection;
 import io.raftlog.client.Producer;
 import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.RaftlogClient;
@@ -43,6 +44,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -170,7 +173,11 @@ class StandbyTest {
         private final Thread thread;
 
         Following(Site from, Site to, String pattern) {
-            mirror = new Mirror(to.client(), sourceOf(from, pattern), options(pattern, Mirror.Existing.REFUSE), this);
+            this(from, to.client(), pattern);
+        }
+
+        Following(Site from, RaftlogClient target, String pattern) {
+            mirror = new Mirror(target, sourceOf(from, pattern), options(pattern, Mirror.Existing.REFUSE), this);
             task = new FutureTask<>(() -> {
                 mirror.follow(refusals -> {});
                 return null;
@@ -311,6 +318,47 @@ class StandbyTest {
             assertThat(mirror.bytes.get()).as("bytes copied back").isLessThan(10_000);
         }
         assertThat(savedIn("east-tails")).containsExactly("invoice 2", "invoice 3", "5");
+    }
+
+    @Test
+    @SuppressWarnings("removal") // The group has no members.
+    void aMirrorThatStallsThroughAPromotionDoesNotCommitTheOffsetsOfALaterMoment() throws Exception {
+        Stream.of("s-orders", "s-invoices").forEach(topic -> east.create(topic, Map.of()));
+        east.write("s-orders", "1", "2");
+        var stalls = new AtomicBoolean();
+        var stalled = new Semaphore(0);
+        var resumed = new Semaphore(0);
+        // The mirror makes a producer to store a moment that the copy has reached.
+        RaftlogClient stalling = Reflection.newProxy(RaftlogClient.class, (self, method, arguments) -> {
+            if (method.getName().equals("producer") && stalls.get()) {
+                stalled.release();
+                resumed.acquire();
+            }
+            return method.invoke(west.client(), arguments);
+        });
+        try (var producer = east.transactional("stalled");
+                var mirror = new Following(east, stalling, "s-*")) {
+            begin(producer, "s-invoices", "invoice 1");
+            producer.sendOffsetsToTransaction(offsetIn("s-orders", 1), new ConsumerGroupMetadata("invoicing"));
+            producer.commitTransaction();
+            await().atMost(DEADLINE).until(() -> west.offsets("invoicing").equals(List.of(1L)));
+            stalls.set(true);
+            await().atMost(DEADLINE).until(stalled::tryAcquire);
+            begin(producer, "s-invoices", "invoice 2");
+            producer.sendOffsetsToTransaction(offsetIn("s-orders", 2), new ConsumerGroupMetadata("invoicing"));
+            producer.commitTransaction();
+            resumed.release();
+            await().atMost(DEADLINE).until(stalled::tryAcquire);
+
+            new ForcedPromotion(west.client(), topics(west, "s-*"), true, MirrorClock.SYSTEM)
+                    .apply(folder.resolve("stalled-tails"), line -> {});
+            stalls.set(false);
+            resumed.release();
+            mirror.awaitRound();
+        }
+
+        assertThat(savedIn("stalled-tails")).containsExactly("invoice 2");
+        assertThat(west.offsets("invoicing")).containsExactly(1L);
     }
 
     @Test
