@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@link DrillApplication} runs throughout. Only the installation uses the admin's rights.
  */
 @LongRunning("two sites of three nodes, and alerts that take minutes to fire")
+@SuppressWarnings("NullAway.Init") // The drill's first step installs the sites.
 class DrillTest {
     static final String PAGE = "docs/how-to/standby.md";
 

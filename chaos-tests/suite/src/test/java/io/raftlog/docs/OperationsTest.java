@@ -51,6 +51,8 @@ class OperationsTest {
     private Path folder;
 
     private NetworkHosts network;
+
+    @SuppressWarnings("NullAway.Init") // Each test installs its own archive.
     private ArchiveHosts hosts;
 
     @BeforeEach

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * health checks must name the cause. {@code cluster.nodes} has host names for rl1 and rl2, and an IP address for rl3.
  */
 @LongRunning("three nodes on network hosts, whose probes must fail several times for each case")
+@SuppressWarnings("NullAway.Init") // The test starts the machines.
 class UnreachablePortsTest {
     private static final List<String> MACHINES = List.of("rl1", "rl2", "rl3");
     private static final String CONFIG = "/etc/raftlog/node.properties";
