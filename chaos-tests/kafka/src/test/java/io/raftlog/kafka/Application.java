@@ -43,6 +43,10 @@ final class Application implements AutoCloseable {
         return file.toString();
     }
 
+    Path output() {
+        return output;
+    }
+
     void assertRunning() {
         if (!process.isAlive()) {
             throw new AssertionError("the application exited with status " + process.exitValue() + "; see " + output);

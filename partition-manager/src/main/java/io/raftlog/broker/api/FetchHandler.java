@@ -99,11 +99,14 @@ public final class FetchHandler {
      *
      * <p>The limits are Kafka's (KIP-74): partitions are served in request order, and only the first batch may exceed a
      * limit.
+     *
+     * @param skipsGaps for a client that cannot read a response with only empty batches. It gets the records that follow them, or waits for some
      */
-    public CompletableFuture<FetchReply<StoredBatches>> find(FetchRequest request) {
+    public CompletableFuture<FetchReply<StoredBatches>> find(FetchRequest request, boolean skipsGaps) {
         return handle(
                 request,
-                new FetchRound.Order(isLimitedByNode(request) ? randomStart(request) : 0, true),
+                new FetchRound.Order(
+                        isLimitedByNode(request) ? randomStart(request) : 0, /* strict= */ true, skipsGaps),
                 this::prefetched);
     }
 
@@ -203,7 +206,7 @@ public final class FetchHandler {
                         request.targets(),
                         Isolation.READ_COMMITTED,
                         request.reader()),
-                new FetchRound.Order(first, false),
+                new FetchRound.Order(first, /* strict= */ false, /* skipsGaps= */ false),
                 found -> readAll(found, first, lease));
     }
 

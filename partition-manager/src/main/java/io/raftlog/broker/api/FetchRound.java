@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -48,13 +49,22 @@ final class FetchRound {
     /** Larger reads are not searched for empty batches, because they are sent without being copied. */
     private static final int MAX_GAP_BYTES = 16 << 10;
 
+    /** Bounds the work of skipping empty batches. With Kafka's default limit, each read covers 17,000 of them. */
+    private static final int MAX_GAP_READS = 16;
+
     /**
      * How the partitions share the space in a reply.
      *
      * @param first the index in the request of the partition that is served first
      * @param strict whether a partition is skipped if its first batch exceeds a limit and the reply is not empty
+     * @param skipsGaps whether a read that has only empty batches is replaced by what follows them
      */
-    record Order(int first, boolean strict) {}
+    record Order(int first, boolean strict, boolean skipsGaps) {}
+
+    /** Reads a partition as its leader, or as a follower. */
+    private interface PartitionReader {
+        FetchResult fetch(long offset, int maxBytes, Isolation isolation);
+    }
 
     /** Decides which replica serves a partition. */
     record Replicas(Routing routing, ReadReplicaSelector selector, ReadLeases leases) {}
@@ -170,8 +180,7 @@ final class FetchRound {
         Optional<CompletableFuture<Void>> pending = selection.pending().filter(outcome -> mayWait);
         pending.ifPresent(outcome -> changes.add(outcome::copy));
         int limit = selection.follower() != 0 || pending.isPresent() ? 0 : limit(target);
-        FetchResult result =
-                partition.fetch(target.offset(), Math.min(MAX_PARTITION_BYTES, limit), request.isolation());
+        FetchResult result = read(partition::fetch, target, limit);
         if (result instanceof FetchResult.Fetched fetched) {
             urgent |= selection.follower() != 0;
             changes.add(() -> partition.readable(readableEnd(fetched), request.isolation()));
@@ -191,8 +200,7 @@ final class FetchRound {
 
     private Fetched<StoredBatches> findAsFollower(
             LocalPartition partition, FetchRequest.Target target, int leaderEpoch) {
-        FetchResult result = partition.fetchAsFollower(
-                target.offset(), Math.min(MAX_PARTITION_BYTES, limit(target)), request.isolation());
+        FetchResult result = read(partition::fetchAsFollower, target, limit(target));
         if (result instanceof FetchResult.Fetched fetched) {
             changes.add(() -> partition.readableAsFollower(readableEnd(fetched), request.isolation()));
             return collect(target, fetched, leaderEpoch, /* preferredReadReplica= */ 0);
@@ -206,6 +214,29 @@ final class FetchRound {
             urgent = true;
         }
         return refused(target, error.refusal(), error);
+    }
+
+    private FetchResult read(PartitionReader reader, FetchRequest.Target target, int limit) {
+        FetchResult result = read(reader, target.offset(), limit);
+        for (int reads = 0;
+                order.skipsGaps() && reads < MAX_GAP_READS && result instanceof FetchResult.Fetched fetched;
+                reads++) {
+            OptionalLong end = endOfGap(fetched.batches(), MAX_PARTITION_BYTES);
+            if (end.isEmpty()) {
+                break;
+            }
+            result = read(reader, end.getAsLong(), target.maxBytes());
+        }
+        return result;
+    }
+
+    /** The batches are closed with the round. */
+    private FetchResult read(PartitionReader reader, long offset, int limit) {
+        FetchResult result = reader.fetch(offset, Math.min(MAX_PARTITION_BYTES, limit), request.isolation());
+        if (result instanceof FetchResult.Fetched fetched) {
+            found.add(fetched.batches());
+        }
+        return result;
     }
 
     /** The bytes that the request still allows for this partition. */
@@ -223,7 +254,6 @@ final class FetchRound {
         boolean skipped = order.strict() && bytes > 0 && fetched.batches().sizeInBytes() > limit(target);
         StoredBatches batches = skipped ? StoredBatches.NONE : fetched.batches();
         bytes += batches.sizeInBytes();
-        found.add(fetched.batches());
         if (order.strict() && isFinalGap(batches, readableEnd(fetched))) {
             gapBytes += batches.sizeInBytes();
         }
@@ -244,19 +274,24 @@ final class FetchRound {
      * them, and would fetch in a busy loop if they ended the wait.
      */
     private static boolean isFinalGap(StoredBatches batches, long readableEnd) {
+        return endOfGap(batches, MAX_GAP_BYTES).orElse(-1) >= readableEnd;
+    }
+
+    /** Returns the offset after the batches if all are empty. More than {@code maxBytes} are not examined. */
+    private static OptionalLong endOfGap(StoredBatches batches, int maxBytes) {
         int size = batches.sizeInBytes();
-        if (size == 0 || size > MAX_GAP_BYTES || size % RecordBatch.HEADER_BYTES != 0) {
-            return false;
+        if (size == 0 || size > maxBytes || size % RecordBatch.HEADER_BYTES != 0) {
+            return OptionalLong.empty();
         }
         try {
             long next = 0;
             for (RecordBatch batch : RecordBatches.in(batches.read())) {
                 if (batch.count() > 0) {
-                    return false;
+                    return OptionalLong.empty();
                 }
                 next = batch.nextOffset();
             }
-            return next >= readableEnd;
+            return OptionalLong.of(next);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

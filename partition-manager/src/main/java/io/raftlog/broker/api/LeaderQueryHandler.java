@@ -204,7 +204,9 @@ public final class LeaderQueryHandler implements LeaderQueries, QueueCalls {
 
     private CompletableFuture<TimedOffset> readRecord(PartitionId partition, long offset) {
         var target = new FetchRequest.Target(partition, offset, 1);
-        return fetch.find(new FetchRequest(Duration.ZERO, 0, 1, List.of(target), Isolation.READ_COMMITTED))
+        return fetch.find(
+                        new FetchRequest(Duration.ZERO, 0, 1, List.of(target), Isolation.READ_COMMITTED),
+                        /* skipsGaps= */ false)
                 .thenCompose(reply -> listOffsets
                         .scan(partition, () -> recordAt(reply.partitions().get(0), offset))
                         .whenComplete((found, failure) -> reply.close()));

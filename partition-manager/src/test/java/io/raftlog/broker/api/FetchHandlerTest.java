@@ -54,7 +54,7 @@ class FetchHandlerTest {
     void aFinalGapDoesNotEndTheWaitOfAKafkaClient() {
         first.append(EmptyBatch.spanning(0, 2, 0));
 
-        var waiting = handler.find(request(10_000, 1, 0));
+        var waiting = handler.find(request(10_000, 1, 0), /* skipsGaps= */ false);
         assertThat(waiting).isNotDone();
         first.append(MemoryNode.batch(100));
 
@@ -68,11 +68,34 @@ class FetchHandlerTest {
             first.append(records == 0 ? EmptyBatch.spanning(0, 1, 0) : MemoryNode.batch(100));
         }
 
-        try (var reply = handler.find(request(10_000, 1, 0)).join()) {
+        try (var reply =
+                handler.find(request(10_000, 1, 0), /* skipsGaps= */ false).join()) {
             assertThat(RecordBatches.in(reply.partitions().get(0).batches().read()))
                     .map(batch -> batch.baseOffset() + ":" + batch.count())
                     .containsExactly("0:1", "3:1", "5:0");
         }
+    }
+
+    /** kafka-python 2.0 crashes on a response without a record. */
+    @Test
+    void aClientThatSkipsGapsGetsNothingUntilARecordFollowsThem() throws IOException {
+        first.append(EmptyBatch.spanning(0, 2, 0));
+        first.append(EmptyBatch.spanning(0, 1, 0));
+
+        try (var reply = handler.find(request(0, 1, 0), /* skipsGaps= */ true).join()) {
+            assertThat(reply.partitions().get(0).batches().sizeInBytes()).isZero();
+        }
+        var waiting = handler.find(request(10_000, 1, 0), /* skipsGaps= */ true);
+        assertThat(waiting).isNotDone();
+        first.append(MemoryNode.batch(MAX_BYTES));
+
+        try (var reply = waiting.join()) {
+            assertThat(RecordBatches.in(reply.partitions().get(0).batches().read()))
+                    .as("the record does not fit beside the gaps")
+                    .map(batch -> batch.baseOffset() + ":" + batch.count())
+                    .containsExactly("3:1");
+        }
+        assertThat(first.open).hasValue(0);
     }
 
     @Test
@@ -271,7 +294,8 @@ class FetchHandlerTest {
         assertThat(node.fetchMemory.lease(this).tryAcquire(MemoryNode.FETCH_MEMORY))
                 .isTrue();
 
-        FetchReply<StoredBatches> reply = handler.find(request(0, 1, 0)).join();
+        FetchReply<StoredBatches> reply =
+                handler.find(request(0, 1, 0), /* skipsGaps= */ false).join();
 
         assertThat(reply.partitions().get(0).failure()).isEmpty();
         assertThat(first.open).hasValue(1);

@@ -47,6 +47,12 @@ import org.apache.kafka.common.requests.FetchResponse;
  */
 final class FetchRequests extends KafkaEndpoint {
     private static final short HAS_TOPIC_ID = 13;
+    /**
+     * The version of Fetch that kafka-python 2.0 sends. It crashes on a response with only empty batches, which mirrors and compaction leave. Later
+     * clients need those batches to move their position to the end of the log.
+     */
+    private static final short LAST_VERSION_WITHOUT_GAPS = 4;
+
     /** From this version of Fetch on, an error includes the current leader and its address (KIP-951). */
     private static final short HAS_CURRENT_LEADER = 16;
 
@@ -247,12 +253,16 @@ final class FetchRequests extends KafkaEndpoint {
                 .map(Rack::asSticky);
         CompletableFuture<FetchReply<StoredBatches>> read = backend.handlers()
                 .fetch()
-                .find(new io.raftlog.broker.api.FetchRequest(
-                        Duration.ofMillis(allReadable ? Math.max(0, request.maxWaitMs()) : 0),
-                        Math.max(0, request.minBytes()),
-                        Math.max(1, request.maxBytes()),
-                        readable.stream().map(entry -> entry.target(rack)).toList(),
-                        isolation));
+                .find(
+                        new io.raftlog.broker.api.FetchRequest(
+                                Duration.ofMillis(allReadable ? Math.max(0, request.maxWaitMs()) : 0),
+                                Math.max(0, request.minBytes()),
+                                Math.max(1, request.maxBytes()),
+                                readable.stream()
+                                        .map(entry -> entry.target(rack))
+                                        .toList(),
+                                isolation),
+                        /* skipsGaps= */ body.version() <= LAST_VERSION_WITHOUT_GAPS);
         read.whenComplete((fetched, failure) -> {
             if (fetched == null) {
                 reply.completeExceptionally(failure);
