@@ -502,6 +502,7 @@ final class HistoryRun {
             note("known gap: all voters have lost their metadata, so only a backup helps");
         } else if (!served) {
             operator.problems().forEach(this::detail);
+            unread.keySet().forEach(partition -> operator.describe(partition).forEach(this::detail));
             Copies copies = checkCopies();
             unread.forEach((partition, missing) -> {
                 List<Ledger.Entry> owed = ledger.owed();

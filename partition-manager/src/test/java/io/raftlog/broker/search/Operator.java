@@ -8,6 +8,7 @@ import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.GetCompactionRequest;
 import io.raftlog.protocol.v1.GetCompactionResponse;
 import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GetNodeStatusRequest;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.MoveReplicasRequest;
 import io.raftlog.protocol.v1.MoveReplicasResponse;
@@ -161,6 +162,26 @@ final class Operator {
                         .map(notice ->
                                 "node " + status.getNodeId() + ": " + notice.getMessage() + "; " + notice.getHint()))
                 .toList();
+    }
+
+    /** What each node says about its replica of a partition, and about the moves. */
+    List<String> describe(int partition) {
+        var request = GetNodeStatusRequest.newBuilder()
+                .setTopicId(partitions.get(partition).getTopicId())
+                .build();
+        TextFormat.Printer printer = TextFormat.printer().emittingSingleLine(true);
+        List<String> lines = new ArrayList<>();
+        clients.nodes().forEach((nodeId, node) -> {
+            node.call(ClusterGrpc.getGetNodeStatusMethod(), request)
+                    .ifPresent(status -> status.getReplicasList()
+                            .forEach(
+                                    replica -> lines.add("node " + nodeId + " has " + printer.printToString(replica))));
+            node.call(ClusterGrpc.getGetMetadataMethod(), GetMetadataRequest.getDefaultInstance())
+                    .ifPresent(metadata -> metadata.getMovesList()
+                            .forEach(move ->
+                                    lines.add("node " + nodeId + " knows the move " + printer.printToString(move))));
+        });
+        return lines;
     }
 
     /** Whether all nodes are ready, and no replica is moved or repaired. */

@@ -4,6 +4,7 @@ import io.raftlog.common.Futures;
 import io.raftlog.common.ThrottledLog;
 import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.workaround.ElectionTimers;
+import io.raftlog.raft.workaround.JoiningVoter;
 import io.raftlog.raft.workaround.MatchedCommit;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
@@ -253,6 +254,7 @@ final class PeerCalls implements PeerListener.Handshakes {
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
         RaftGroupId group = PeerTransport.groupOf(request);
+        JoiningVoter.promote(server.getDivision(group));
         RequestVoteReplyProto reply = newReplicas.reply(group, server.requestVote(request));
         activity.leadershipChanged(group.getUuid());
         boolean granted = reply.getServerReply().getSuccess() && !request.getPreVote();

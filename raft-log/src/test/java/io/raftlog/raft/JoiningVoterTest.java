@@ -1,0 +1,100 @@
+package io.raftlog.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftlog.raft.host.RaftHost;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A group grows from one voter to two, and its leader restarts before the new voter has the final configuration. */
+class JoiningVoterTest {
+    private static final UUID GROUP = new UUID(17, 46);
+    private static final Duration DEADLINE = Duration.ofSeconds(20);
+    private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(400);
+    private static final String APPEND = "RaftServerImpl.appendEntries";
+
+    @TempDir
+    private Path folder;
+
+    private final List<RaftMember> both = LoopbackMembers.of(2);
+    private final RaftMember leader = both.get(0);
+    private final RaftMember joining = both.get(1);
+    private final Map<RaftMember, RaftHost> hosts = new HashMap<>();
+
+    @AfterEach
+    void stop() throws IOException {
+        CodeInjectionForTesting.remove(APPEND);
+        for (RaftHost host : hosts.values()) {
+            host.close();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReplicaVotesOnceItHasTheJointConfiguration(boolean restartsToo) throws Exception {
+        var lost = new AtomicBoolean();
+        CodeInjectionForTesting.put(APPEND, (local, remote, arguments) -> {
+            if (((AppendEntriesRequestProto) arguments[1])
+                    .getEntriesList().stream().anyMatch(JoiningVoterTest::isFinalConfiguration)) {
+                lost.set(true);
+                throw new IllegalStateException("the test loses this request");
+            }
+            return true;
+        });
+        RaftHost first = start(leader);
+        first.addGroup(GROUP, List.of(leader));
+        assertThat(first.submit(GROUP, List.of(leader), ByteBuffer.allocate(3), DEADLINE))
+                .succeedsWithin(DEADLINE);
+        RaftHost second = start(joining);
+        second.joinGroup(GROUP, List.of(leader), joining.address());
+        await().atMost(DEADLINE).until(() -> {
+            first.setMembers(GROUP, both);
+            return lost.get();
+        });
+
+        first.close();
+        CodeInjectionForTesting.remove(APPEND);
+        if (restartsToo) {
+            second.close();
+            start(joining);
+        }
+
+        assertThat(start(leader).submit(GROUP, both, ByteBuffer.allocate(3), DEADLINE))
+                .succeedsWithin(DEADLINE);
+    }
+
+    private static boolean isFinalConfiguration(LogEntryProto entry) {
+        return entry.getConfigurationEntry().getPeersCount() == 2
+                && entry.getConfigurationEntry().getOldPeersCount() == 0;
+    }
+
+    private RaftHost start(RaftMember member) throws IOException {
+        RaftHost host = RaftHost.start(
+                HostConfigs.of(
+                        member.nodeId(),
+                        folder.resolve("node-" + member.nodeId()),
+                        member.address(),
+                        ELECTION_TIMEOUT,
+                        (reason, cause) -> {
+                            throw new AssertionError(reason, cause);
+                        }),
+                groupId -> (position, command) -> command);
+        hosts.put(member, host);
+        return host;
+    }
+}
