@@ -38,6 +38,7 @@ class DrillTest {
 
     private static final String NODE_DOWN = "RaftlogNodeDown";
     private static final String NO_LEADER = "RaftlogMetadataWithoutLeader";
+    private static final String LEADERLESS_PARTITIONS = "RaftlogPartitionsWithoutLeader";
     private static final String DEAD_JOBS = "RaftlogQueueHasDeadRecords";
     private static final String MIRROR_BEHIND = "RaftlogMirrorFallsBehind";
 
@@ -130,13 +131,18 @@ class DrillTest {
         switchBack();
         eastAlerts.awaitOnly();
         westAlerts.awaitOnly();
-        endStep("the way back", Set.of(DEAD_JOBS, NODE_DOWN, NO_LEADER), Set.of(DEAD_JOBS));
+        endStep("the way back", Set.of(DEAD_JOBS, NODE_DOWN, NO_LEADER), Set.of());
     }
 
     /** Requires that exactly these alerts have fired since the last step. */
     private void endStep(String step, Set<String> inEast, Set<String> inWest) {
         System.out.println(Instant.now() + " ended: " + step);
-        assertThat(eastAlerts.takeFired()).as("east's alerts in %s", step).isEqualTo(inEast);
+        Set<String> fired = eastAlerts.takeFired();
+        if (inEast.contains(NO_LEADER)) {
+            // The metadata leader counts the partitions, so this alert is seen only if that node outlasts their leaders, or returns before them.
+            fired.remove(LEADERLESS_PARTITIONS);
+        }
+        assertThat(fired).as("east's alerts in %s", step).isEqualTo(inEast);
         assertThat(westAlerts.takeFired()).as("west's alerts in %s", step).isEqualTo(inWest);
     }
 
@@ -318,6 +324,7 @@ class DrillTest {
         application.closeShop();
         assertEachOrderIsProcessedOnce("west");
         assertThat(application.shipped()).contains(DrillApplication.POISON).doesNotContainAnyElementsOf(finished);
+        westAlerts.awaitOnly();
     }
 
     private void comeBack() throws IOException {
