@@ -3,6 +3,9 @@ package io.raftlog.broker;
 import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.Notice;
@@ -20,11 +23,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** While one intact copy of a batch exists, it is kept and served. A batch without one costs only itself. */
 @Slow("damages the replicas of real nodes, and waits for their repair")
@@ -92,6 +98,42 @@ class RepairedBatchesTest {
                 .untilAsserted(
                         () -> assertThat(nodes.files(leader).records(group)).isEqualTo(intact));
         eventually().untilAsserted(() -> assertThat(nodes.readAll(orders)).isEqualTo(acknowledged));
+    }
+
+    /** A disk that fails each read can keep a repair busy for minutes. */
+    @Test
+    void aPartitionThatWaitsForTheRepairOfAnotherGetsAnIntactLeader() throws Exception {
+        start("0");
+        PartitionId other = nodes.createPartition("other");
+        nodes.append(other, "value");
+        int leader = 1;
+        nodes.move("orders", 0, NODES);
+        nodes.move("other", 0, NODES);
+        eventually().until(() -> nodes.leaderOf(orders) == leader && nodes.leaderOf(other) == leader);
+        UUID otherGroup = NodeFiles.groupOf(other);
+        var repairing = new CountDownLatch(1);
+        var resumed = new CompletableFuture<Void>();
+        var log = (Logger) LoggerFactory.getLogger("io.raftlog.broker.storage.ReplicaRepairer");
+        var stall = new UnsynchronizedAppenderBase<ILoggingEvent>() {
+            @Override
+            protected void append(ILoggingEvent damageFound) {
+                repairing.countDown();
+                resumed.join();
+            }
+        };
+        stall.start();
+        log.addAppender(stall);
+        try {
+            nodes.files(leader).flipBit(otherGroup, 0);
+            nodes.client(leader).fetch(other, 0, 1_000);
+            repairing.await();
+            nodes.files(leader).flipBit(group, 2);
+
+            eventually().untilAsserted(() -> assertThat(nodes.readAll(orders)).isEqualTo(acknowledged));
+        } finally {
+            log.detachAppender(stall);
+            resumed.complete(null);
+        }
     }
 
     @Test

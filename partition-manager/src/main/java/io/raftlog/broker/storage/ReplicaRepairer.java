@@ -31,6 +31,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +47,9 @@ final class ReplicaRepairer {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     private static final Duration MAX_BACKOFF = Duration.ofSeconds(8);
+
+    /** Replicas are repaired one at a time. If a run takes longer than this, readers of the others do not wait for it. */
+    private static final Duration SLOW_RUN = Duration.ofSeconds(3);
 
     /** A source whose compaction lags usually catches up. Only after this many attempts is the whole replica copied instead. */
     private static final int ATTEMPTS_BEFORE_REBUILD = 6;
@@ -64,6 +68,7 @@ final class ReplicaRepairer {
 
     private final Map<PartitionReplica, State> damaged = new ConcurrentHashMap<>();
     private final Queue<Skip> skips = new ConcurrentLinkedQueue<>();
+    private volatile long lastRunEndNanos;
 
     /** @param reports receives the requests to rebuild a replica */
     ReplicaRepairer(
@@ -81,6 +86,7 @@ final class ReplicaRepairer {
         this.images = images;
         this.reports = reports;
         this.nanoTime = nanoTime;
+        this.lastRunEndNanos = nanoTime.getAsLong();
     }
 
     /** Makes one attempt for each replica that is due. Returns the delay before the next run. */
@@ -102,6 +108,7 @@ final class ReplicaRepairer {
             }
         }
         skips.removeIf(this::tryToSkip);
+        lastRunEndNanos = nanoTime.getAsLong();
         return POLL_INTERVAL;
     }
 
@@ -269,12 +276,17 @@ final class ReplicaRepairer {
         return damaged.size();
     }
 
-    /** The partitions that another replica should lead, because it may be able to serve what this one cannot. */
+    /** The partitions that another replica should lead, because it may be able to serve what this one cannot. During a slow run they include those with a
+     * failed read that is not inspected yet. */
     Set<PartitionId> betterLedElsewhere() {
-        return damaged.entrySet().stream()
+        Stream<PartitionReplica> known = damaged.entrySet().stream()
                 .filter(entry -> !entry.getValue().report().noOtherIsBetter())
-                .map(entry -> entry.getKey().id())
-                .collect(Collectors.toSet());
+                .map(Map.Entry::getKey);
+        Stream<PartitionReplica> waiting = nanoTime.getAsLong() - lastRunEndNanos > SLOW_RUN.toNanos()
+                ? replicas.replicas().stream()
+                        .filter(replica -> replica.repair().inspection().hasSuspects())
+                : Stream.empty();
+        return Stream.concat(known, waiting).map(PartitionReplica::id).collect(Collectors.toSet());
     }
 
     /** Reports the damaged replicas that are not being rebuilt. */
