@@ -139,7 +139,8 @@ class DrillTest {
         System.out.println(Instant.now() + " ended: " + step);
         Set<String> fired = eastAlerts.takeFired();
         if (inEast.contains(NO_LEADER)) {
-            // The metadata leader counts the partitions, so this alert is seen only if that node outlasts their leaders, or returns before them.
+            // The metadata leader counts the partitions, so this alert is seen only if that node outlasts their
+            // leaders, or returns before them.
             fired.remove(LEADERLESS_PARTITIONS);
         }
         assertThat(fired).as("east's alerts in %s", step).isEqualTo(inEast);
