@@ -26,12 +26,14 @@ public final class JoiningVoter {
 
     /** Makes the replica a running follower if it is a voter of its latest configuration. Call it before a vote, on a group that is fully opened. */
     public static void promote(RaftServer.Division replica) {
+        // A replica that has joined is a listener. One that was restarted meanwhile has not finished starting.
+        if (!replica.getInfo().isListener() && replica.getInfo().getLifeCycleState() != LifeCycle.State.STARTING) {
+            return;
+        }
         synchronized (replica) {
             if (!RatisCandidate.hasVote(replica)) {
                 return;
             }
-            // A replica that has joined is a listener. One that was restarted meanwhile is a follower that has not
-            // finished starting.
             if (replica.getInfo().isListener()) {
                 RatisInternals.invoke(SET_ROLE, replica, RaftPeerRole.FOLLOWER, REASON);
             } else if (((LifeCycle) RatisInternals.get(replica, "lifeCycle"))
