@@ -39,6 +39,9 @@ final class LocalFile implements DiskFile {
     /** O_DIRECT. Empty if the runtime lacks the module {@code jdk.unsupported}. */
     private static final Optional<OpenOption> DIRECT = directOption();
 
+    /** O_DIRECT requires that a read's address, position and size are multiples of this. */
+    private static final int DIRECT_ALIGNMENT = 4 << 10;
+
     private final Path path;
     private final LongConsumer onForce;
     private final AsynchronousFileChannel channel;
@@ -59,7 +62,7 @@ final class LocalFile implements DiskFile {
         this.path = path;
         this.onForce = onForce;
         this.channel = AsynchronousFileChannel.open(path, options, CALLER);
-        this.alignment = DIRECT.filter(options::contains).isPresent() ? StagingBuffers.ALIGNMENT : 1;
+        this.alignment = DIRECT.filter(options::contains).isPresent() ? DIRECT_ALIGNMENT : 1;
     }
 
     /** See {@link Disk#openUncached}. */
@@ -157,8 +160,9 @@ final class LocalFile implements DiskFile {
             }
             return target.position() - start;
         }
-        ByteBuffer staging = StagingBuffers.acquire();
+        ByteBuffer pooled = StagingBuffers.acquire();
         try {
+            ByteBuffer staging = pooled.alignedSlice(alignment);
             while (target.hasRemaining()) {
                 long at = position + target.position() - start;
                 int skipped = (int) (at % alignment);
@@ -172,7 +176,7 @@ final class LocalFile implements DiskFile {
             }
             return target.position() - start;
         } finally {
-            StagingBuffers.release(staging);
+            StagingBuffers.release(pooled);
         }
     }
 

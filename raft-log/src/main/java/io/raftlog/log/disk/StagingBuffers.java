@@ -10,9 +10,6 @@ import java.util.concurrent.ArrayBlockingQueue;
  */
 public final class StagingBuffers {
 
-    /** The buffers' addresses and sizes are multiples of this, as O_DIRECT requires. */
-    static final int ALIGNMENT = 4 << 10;
-
     private static final int BUFFER_BYTES = 256 * 1024;
     private static final int MAX_IDLE = 16;
 
@@ -23,9 +20,7 @@ public final class StagingBuffers {
     /** Returns a cleared buffer from the pool, or allocates one if the pool is empty. */
     public static ByteBuffer acquire() {
         ByteBuffer idle = IDLE.poll();
-        return idle == null
-                ? ByteBuffer.allocateDirect(BUFFER_BYTES + ALIGNMENT - 1).alignedSlice(ALIGNMENT)
-                : idle.clear();
+        return idle == null ? ByteBuffer.allocateDirect(BUFFER_BYTES) : idle.clear();
     }
 
     public static void release(ByteBuffer buffer) {
