@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import com.google.common.collect.Maps;
 import io.raftlog.metadata.Reassignment.Phase;
 import io.raftlog.metadata.transaction.PartitionIds;
 import io.raftlog.metadata.v1.Command;
@@ -26,7 +27,6 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -141,9 +141,10 @@ public final class RecoveryPlan {
     }
 
     private static boolean hasMetadataQuorum(Map<Integer, NodeSurvey> surveys, int source) {
-        Function<Integer, ReplicaSurvey> metadata = nodeId ->
-                surveys.getOrDefault(nodeId, NodeSurvey.getDefaultInstance()).getMetadata();
-        return hasQuorum(metadata.apply(source), nodeId -> hasEntries(metadata.apply(nodeId)));
+        Map<Integer, ReplicaSurvey> usable =
+                Maps.filterValues(Maps.transformValues(surveys, NodeSurvey::getMetadata), RecoveryPlan::hasEntries);
+        return hasQuorum(Objects.requireNonNull(surveys.get(source)).getMetadata(), usable::containsKey)
+                && canElect(usable);
     }
 
     /** Returns what a replica has, even if it is quarantined. */
@@ -215,6 +216,21 @@ public final class RecoveryPlan {
                 && (newest.getPreviousVotersCount() == 0 || isMajority(newest.getPreviousVotersList(), votes));
     }
 
+    /**
+     * Whether the replicas have a leader or can elect one. In Ratis, a replica neither stands nor votes unless it is a voter of its own
+     * latest configuration. So a majority is not enough if a membership change has reached only some of it.
+     */
+    private static boolean canElect(Map<Integer, ReplicaSurvey> replicas) {
+        Map<Integer, ReplicaSurvey> voters = Maps.filterEntries(
+                replicas, replica -> replica.getValue().getVotersList().contains(replica.getKey()));
+        return replicas.values().stream().anyMatch(ReplicaSurvey::getLeader)
+                || voters.values().stream()
+                        .anyMatch(candidate -> hasQuorum(
+                                candidate,
+                                Maps.filterValues(voters, voter -> UP_TO_DATE.compare(voter, candidate) <= 0)
+                                        ::containsKey));
+    }
+
     private static boolean isMajority(List<Integer> voters, Predicate<Integer> votes) {
         return 2 * voters.stream().filter(votes).count() > voters.size();
     }
@@ -246,7 +262,8 @@ public final class RecoveryPlan {
         // The open replicas may be a quorum and lack committed records nevertheless. Empty ones would begin at offset
         // 0.
         boolean onlyQuarantined = copies.values().stream().anyMatch(copy -> hasCommittedBeyond(copy, configuration));
-        if (awaitsTakeover || forgotten.isPresent() || onlyQuarantined || !hasQuorum(configuration, votes)) {
+        boolean hasQuorum = hasQuorum(configuration, votes) && (blankVotes || canElect(usable));
+        if (awaitsTakeover || forgotten.isPresent() || onlyQuarantined || !hasQuorum) {
             takeOver(id, assigned, forgotten.or(() -> latest));
             return;
         }

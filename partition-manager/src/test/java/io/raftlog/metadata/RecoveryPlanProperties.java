@@ -364,6 +364,35 @@ class RecoveryPlanProperties {
     }
 
     @Property(tries = 200)
+    void aReplicaThatIsNoVoterOfItsOwnConfigurationCountsForNoElection(@ForAll long seed) {
+        World world = new World(seed);
+        Optional<PartitionId> bareMajority = world.replicas().keySet().stream()
+                .filter(id -> world.intactOf(id).size() > 1
+                        && 2 * world.intactOf(id).size() - 1
+                                == world.voters.getOrDefault(id, List.of()).size())
+                .findFirst();
+        Assume.that(bareMajority.isPresent());
+        PartitionId id = bareMajority.orElseThrow();
+        int joining = Collections.min(world.intactOf(id).keySet());
+
+        world.surveys.computeIfPresent(joining, (nodeId, survey) -> {
+            NodeSurvey.Builder changed = survey.toBuilder();
+            for (ReplicaSurvey.Builder replica : changed.getReplicasBuilderList()) {
+                if (replica.getPartition().equals(PartitionIds.toProto(id))) {
+                    List<Integer> others = new ArrayList<>(replica.getVotersList());
+                    others.remove(nodeId);
+                    replica.setLastTerm(1).setLastIndex(0).clearVoters().addAllVoters(others);
+                }
+            }
+            return changed.build();
+        });
+
+        assertThat(world.plan().takeovers())
+                .extracting(RecoveryPlan.Takeover::partition)
+                .contains(id);
+    }
+
+    @Property(tries = 200)
     void quarantinedMetadataWinsIfItIsTheNewestAndTheOthersHaveNoMajority(@ForAll long seed) {
         World world = new World(seed);
         int holder = world.plan().survivors().last();
