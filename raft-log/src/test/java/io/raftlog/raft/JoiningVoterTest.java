@@ -11,17 +11,19 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A group grows from one voter to two, and its leader restarts before the new voter has the final configuration. */
+/** A group elects a leader although a member has missed a configuration entry. */
 class JoiningVoterTest {
     private static final UUID GROUP = new UUID(17, 46);
     private static final Duration DEADLINE = Duration.ofSeconds(20);
@@ -31,7 +33,8 @@ class JoiningVoterTest {
     @TempDir
     private Path folder;
 
-    private final List<RaftMember> both = LoopbackMembers.of(2);
+    private final List<RaftMember> members = LoopbackMembers.of(4);
+    private final List<RaftMember> both = members.subList(0, 2);
     private final RaftMember leader = both.get(0);
     private final RaftMember joining = both.get(1);
     private final Map<RaftMember, RaftHost> hosts = new HashMap<>();
@@ -44,6 +47,7 @@ class JoiningVoterTest {
         }
     }
 
+    /** The group grows from one voter to two, and its leader restarts before the new voter has the final configuration. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aReplicaVotesOnceItHasTheJointConfiguration(boolean restartsToo) throws Exception {
@@ -76,6 +80,39 @@ class JoiningVoterTest {
 
         assertThat(start(leader).submit(GROUP, both, ByteBuffer.allocate(3), DEADLINE))
                 .succeedsWithin(DEADLINE);
+    }
+
+    @Test
+    void aReplicaThatHasMissedAMoveVotesForTheNewMember() throws Exception {
+        List<RaftMember> before = members.subList(0, 3);
+        RaftMember absent = before.get(2);
+        RaftMember incoming = members.get(3);
+        for (RaftMember member : before) {
+            start(member).addGroup(GROUP, before);
+        }
+        assertThat(host(leader).submit(GROUP, before, ByteBuffer.allocate(3), DEADLINE))
+                .succeedsWithin(DEADLINE);
+        await().atMost(DEADLINE).until(() -> host(absent).position(GROUP).isPresent());
+        host(absent).close();
+        start(incoming).joinGroup(GROUP, before, incoming.address());
+        // The leader must stay a member, and either of the two may lead.
+        await().atMost(DEADLINE)
+                .until(() -> both.stream()
+                        .anyMatch(staying -> host(staying)
+                                .setMembers(GROUP, List.of(staying, absent, incoming))
+                                .handle((done, failure) -> failure == null)
+                                .join()));
+
+        for (RaftMember member : both) {
+            host(member).close();
+        }
+
+        assertThat(start(absent).submit(GROUP, List.of(absent, incoming), ByteBuffer.allocate(3), DEADLINE))
+                .succeedsWithin(DEADLINE);
+    }
+
+    private RaftHost host(RaftMember member) {
+        return Objects.requireNonNull(hosts.get(member));
     }
 
     private static boolean isFinalConfiguration(LogEntryProto entry) {

@@ -8,6 +8,7 @@ import io.raftlog.raft.workaround.JoiningVoter;
 import io.raftlog.raft.workaround.MatchedCommit;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
+import io.raftlog.raft.workaround.UnknownCandidate;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.Map;
@@ -254,8 +255,10 @@ final class PeerCalls implements PeerListener.Handshakes {
 
     private RequestVoteReplyProto vote(RequestVoteRequestProto request) throws IOException {
         RaftGroupId group = PeerTransport.groupOf(request);
-        JoiningVoter.promote(server.getDivision(group));
-        RequestVoteReplyProto reply = newReplicas.reply(group, server.requestVote(request));
+        RaftServer.Division replica = server.getDivision(group);
+        JoiningVoter.promote(replica);
+        RequestVoteReplyProto reply =
+                newReplicas.reply(group, UnknownCandidate.reconsider(replica, request, server.requestVote(request)));
         activity.leadershipChanged(group.getUuid());
         boolean granted = reply.getServerReply().getSuccess() && !request.getPreVote();
         return granted && !maySend(request) ? refused(reply) : reply;

@@ -10,6 +10,7 @@ import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -132,9 +133,11 @@ final class FakeServer {
 
     static RaftServer.Division division(long term, boolean candidate, boolean closing) {
         DivisionInfo info = info(term, candidate, closing);
-        return proxy(
-                RaftServer.Division.class,
-                (proxy, method, args) -> method.getName().equals("getStateMachine") ? new AnyEntries() : info);
+        return proxy(RaftServer.Division.class, (proxy, method, args) -> switch (method.getName()) {
+            case "getStateMachine" -> new AnyEntries();
+            case "getRaftConf" -> proxy(RaftConfiguration.class, (configuration, query, roles) -> List.of());
+            default -> info;
+        });
     }
 
     private static final class AnyEntries extends BaseStateMachine implements AppendValidator {

@@ -1,0 +1,90 @@
+package io.raftlog.raft.workaround;
+
+import java.lang.reflect.Method;
+import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.LifeCycle;
+
+/**
+ * Lets a replica that has missed a membership change vote for the new member (Raft dissertation §4.1).
+ *
+ * <p>Defect: a replica refuses every candidate that its own configuration does not name. The new member refuses that replica too,
+ * whose log is behind. So the two elect no leader, although they are a majority of the new configuration.
+ * Ratis 3.3.0 · Upstream: none found · Test: {@code JoiningVoterTest}
+ *
+ * <p>Thread-safe.
+ */
+public final class UnknownCandidate {
+    private static final String REASON = "it votes for a member of a later configuration";
+    private static final Class<?> SERVER = RatisInternals.type("RaftServerImpl");
+    private static final Method CHANGE_TO_FOLLOWER = RatisInternals.method(
+            SERVER, "changeToFollower", long.class, boolean.class, boolean.class, Object.class, AtomicBoolean.class);
+    private static final Method STATE = RatisInternals.method(SERVER, "getState");
+    private static final Method LAST_ENTRY = RatisInternals.method(STATE.getReturnType(), "getLastEntry");
+    private static final Method GRANT_VOTE =
+            RatisInternals.method(STATE.getReturnType(), "grantVote", RaftPeerId.class);
+    private static final Method PERSIST_VOTE = RatisInternals.method(STATE.getReturnType(), "persistMetadata");
+
+    private UnknownCandidate() {}
+
+    /**
+     * Returns Ratis' {@code reply}, or a vote if Ratis has refused only because it does not know the candidate. Blocks until that vote is
+     * persisted.
+     */
+    public static RequestVoteReplyProto reconsider(
+            RaftServer.Division replica, RequestVoteRequestProto request, RequestVoteReplyProto reply) {
+        RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
+        if (reply.getServerReply().getSuccess() || !isUnknown(candidate, replica)) {
+            return reply;
+        }
+        RequestVoteReplyProto.Builder vote = reply.toBuilder()
+                .setServerReply(reply.getServerReply().toBuilder().setSuccess(true));
+        CompletableFuture<?> roleChanged;
+        synchronized (replica) {
+            Object state = RatisInternals.query(STATE, replica);
+            if (!mayVote(replica.getInfo(), request) || !isBehind(state, request)) {
+                return reply;
+            }
+            if (request.getPreVote()) {
+                return vote.build();
+            }
+            roleChanged = (CompletableFuture<?>) RatisInternals.query(
+                    CHANGE_TO_FOLLOWER, replica, request.getCandidateTerm(), true, false, REASON, new AtomicBoolean());
+            RatisInternals.invoke(GRANT_VOTE, state, candidate);
+            RatisInternals.invoke(PERSIST_VOTE, state);
+        }
+        // The replica's own election needs the lock to end.
+        roleChanged.join();
+        return vote.setTerm(request.getCandidateTerm()).build();
+    }
+
+    /** A sole voter has missed no change, because only it can lead. After a recovery, it must not follow the voters that it replaces. */
+    private static boolean isUnknown(RaftPeerId candidate, RaftServer.Division replica) {
+        Collection<RaftPeer> voters = replica.getRaftConf().getCurrentPeers();
+        return voters.size() > 1 && voters.stream().map(RaftPeer::getId).noneMatch(candidate::equals);
+    }
+
+    /** In a higher term the replica has not voted yet. A pre-vote is refused while there is a leader (§9.6). */
+    private static boolean mayVote(DivisionInfo replica, RequestVoteRequestProto request) {
+        return replica.getLifeCycleState() == LifeCycle.State.RUNNING
+                && (replica.isFollower() || replica.isCandidate())
+                && (request.getPreVote()
+                        ? replica.getLeaderId() == null
+                        : request.getCandidateTerm() > replica.getCurrentTerm());
+    }
+
+    /** A candidate whose log is not ahead has no later configuration: it is a member that was removed. */
+    private static boolean isBehind(Object state, RequestVoteRequestProto request) {
+        var own = (TermIndex) RatisInternals.invoke(LAST_ENTRY, state);
+        return request.getCandidateLastEntry().getTerm() > 0
+                && (own == null || own.compareTo(TermIndex.valueOf(request.getCandidateLastEntry())) < 0);
+    }
+}
