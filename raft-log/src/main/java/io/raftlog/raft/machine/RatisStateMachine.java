@@ -88,6 +88,10 @@ public class RatisStateMachine extends BaseStateMachine
     private final Checkpointer checkpointer;
     private final IntSupplier clusterLevel;
     private final Checkpointer.Check check = this::check;
+
+    /** Tasks of this replica may still fail after its close, when {@link #closingExpected} already refers to the group's next replica. */
+    private volatile boolean closed;
+
     private final DurableMark mark;
     private final LogOpener logs;
     private volatile @Nullable ReplicaLog log;
@@ -268,11 +272,16 @@ public class RatisStateMachine extends BaseStateMachine
             callback.run();
         } catch (Throwable e) {
             // A read or flush may legitimately fail while the group is closing.
-            if (!closingExpected.getAsBoolean()) {
+            if (!isClosing()) {
                 failStop.halt(groupUuid(), operation + " failed", e);
             }
             throw new IllegalStateException(operation + " failed", e);
         }
+    }
+
+    private boolean isClosing() {
+        // In this order, because the expectation ends only after the close.
+        return closingExpected.getAsBoolean() || closed;
     }
 
     @Override
@@ -521,6 +530,7 @@ public class RatisStateMachine extends BaseStateMachine
         if (open != null) {
             orHalt("last checkpoint", open::close);
         }
+        closed = true;
         machine.leaderLost();
         Optional.ofNullable(groupUuid()).ifPresent(activity::closed);
     }
@@ -559,7 +569,7 @@ public class RatisStateMachine extends BaseStateMachine
     @Override
     public final void logFailed(Exception cause) {
         // A close can overtake the installation of a seed. The start gate then completes it, as after a crash.
-        if (closingExpected.getAsBoolean()) {
+        if (isClosing()) {
             LOG.info("group {} is closing, and its Raft log was not written: {}", groupUuid(), cause.toString());
         } else {
             failStop.halt(groupUuid(), "writing the Raft log failed", cause);

@@ -3,6 +3,7 @@ package io.raftlog.raft.watchdog;
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftMember;
@@ -13,11 +14,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +66,38 @@ class UnexpectedCloseTest {
         assertThat(propose(host, alone)).succeedsWithin(DEADLINE);
         host.close();
 
+        assertThat(halts).isEmpty();
+    }
+
+    @Test
+    void aCheckpointThatOutlastsItsReplicaDoesNotHaltTheNextOne() throws Exception {
+        RaftMember alone = LoopbackMembers.alone();
+        var reopened = new CompletableFuture<Void>();
+        var checks = new AtomicInteger();
+        try (RaftHost host = start(alone, new ReplicatedStateMachine() {
+            @Override
+            public ByteBuffer apply(EntryPosition position, ByteBuffer command) {
+                return command;
+            }
+
+            @Override
+            public void purged(Iterator<ByteBuffer> commands) {
+                if (checks.incrementAndGet() == 1) {
+                    reopened.join();
+                    throw new IllegalStateException("the Raft log is closed");
+                }
+            }
+        })) {
+            host.addGroup(GROUP, List.of(alone));
+            await().until(() -> checks.get() == 1);
+
+            host.removeGroup(GROUP);
+            host.addGroup(GROUP, List.of(alone));
+            reopened.complete(null);
+
+            // One thread runs the checks of all replicas.
+            await().until(() -> checks.get() > 1);
+        }
         assertThat(halts).isEmpty();
     }
 
