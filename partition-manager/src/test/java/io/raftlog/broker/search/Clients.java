@@ -83,6 +83,21 @@ final class Clients {
         return avoided;
     }
 
+    /** Stops avoiding those of these nodes that the others follow as a partition's leader. The recovery that named them did not happen. */
+    void trustLeadersAmong(Set<Integer> nodeIds) {
+        for (PartitionId id : nodeIds.isEmpty() ? List.<PartitionId>of() : partitions) {
+            var request = GetNodeStatusRequest.newBuilder()
+                    .setTopicId(id.getTopicId())
+                    .build();
+            nodes().values().stream()
+                    .flatMap(node -> node.call(ClusterGrpc.getGetNodeStatusMethod(), request).stream())
+                    .flatMap(status -> status.getReplicasList().stream())
+                    .map(ReplicaStatus::getLeaderId)
+                    .filter(nodeIds::contains)
+                    .forEach(avoided::remove);
+        }
+    }
+
     UUID directoryOf(int partition) {
         return new io.raftlog.model.PartitionId(
                         ByteStrings.uuid(partitions.get(partition).getTopicId()), 0)

@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
@@ -67,6 +68,10 @@ final class HistoryRun {
     private final Map<Integer, Map<Path, byte[]>> snapshots = new HashMap<>();
     /** The nodes whose files a step has damaged or replaced. */
     private final Set<Integer> harmed = new HashSet<>();
+
+    /** The nodes that a recovery with an unknown outcome was to give up. */
+    private final Set<Integer> perhapsLost = new TreeSet<>();
+
     /** The nodes whose snapshot of the metadata a step has damaged or wiped. */
     private final Set<Integer> withoutMetadata = new HashSet<>();
 
@@ -408,7 +413,13 @@ final class HistoryRun {
         if (byMistake) {
             clients.avoided().addAll(plan.getLostNodesList());
         }
-        detail("cluster recover: " + operator.recover(plan));
+        String outcome = operator.recover(plan);
+        if (outcome.startsWith(Operator.DONE)) {
+            perhapsLost.removeAll(plan.getLostNodesList());
+        } else {
+            perhapsLost.addAll(plan.getLostNodesList());
+        }
+        detail("cluster recover: " + outcome);
     }
 
     private void check() throws IOException {
@@ -545,6 +556,7 @@ final class HistoryRun {
         }
         if (System.nanoTime() - lastHintNanos >= HINT_INTERVAL.toNanos()) {
             check();
+            clients.trustLeadersAmong(perhapsLost);
             operator.skipLostRecords().forEach(this::detailOnce);
             if (operator.problems().stream().anyMatch(problem -> problem.contains("raftlog cluster recover"))) {
                 recover(false);

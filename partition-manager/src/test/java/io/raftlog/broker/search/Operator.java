@@ -36,6 +36,8 @@ import java.util.regex.Pattern;
  * <p>Confined to one thread.
  */
 final class Operator {
+    static final String DONE = "done";
+
     private static final Duration COMPACTION_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration READY_TIMEOUT = Duration.ofSeconds(4);
     private static final Pattern SKIP =
@@ -88,7 +90,7 @@ final class Operator {
     }
 
     private static String outcome(Optional<io.raftlog.protocol.v1.Error> error) {
-        return error.map(refusal -> refusal.getCode() == 0 ? "done" : refusal.getMessage())
+        return error.map(refusal -> refusal.getCode() == 0 ? DONE : refusal.getMessage())
                 .orElse("no response");
     }
 
