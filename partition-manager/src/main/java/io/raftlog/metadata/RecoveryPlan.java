@@ -217,8 +217,8 @@ public final class RecoveryPlan {
     }
 
     /**
-     * Whether the replicas have a leader or can elect one. In Ratis, a replica neither stands nor votes unless it is a voter of its own
-     * latest configuration. So a majority is not enough if a membership change has reached only some of it.
+     * Whether the replicas have a leader or can elect one. In Ratis, a replica that is no voter of its own latest configuration never stands,
+     * and votes at most until its election timer expires. So a majority is not enough if a membership change has reached only some of it.
      */
     private static boolean canElect(Map<Integer, ReplicaSurvey> replicas) {
         Map<Integer, ReplicaSurvey> voters = Maps.filterEntries(
