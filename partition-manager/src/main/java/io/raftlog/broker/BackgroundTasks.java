@@ -41,6 +41,7 @@ import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
+import io.raftlog.partition.LocalPartition;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -164,6 +165,12 @@ final class BackgroundTasks implements AutoCloseable {
                 transfer,
                 consensus.liveness()::mayLead,
                 consensus.liveness()::suspects,
+                id -> storage.replicas()
+                        .find(id)
+                        .flatMap(LocalPartition::queues)
+                        .filter(queues ->
+                                queues.hasSessionBoundLocks(node.clock().millis()))
+                        .isPresent(),
                 System::nanoTime);
         add(
                 node.tasks().create("leader-balancer", () -> {

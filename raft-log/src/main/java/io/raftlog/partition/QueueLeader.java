@@ -201,6 +201,11 @@ public final class QueueLeader {
         return led.containsKey(name) && led.get(name).isHeldBy(workers, nowMs);
     }
 
+    /** See {@link LedQueue#hasSessionBoundLocks}; for any queue. */
+    public synchronized boolean hasSessionBoundLocks(long nowMs) {
+        return led.values().stream().anyMatch(queue -> queue.hasSessionBoundLocks(nowMs));
+    }
+
     /** See {@link LedQueue#release}. */
     public CompletableFuture<?> release(String name, Worker worker, QueuePolicy policy, long nowMs) {
         return commit(() -> wakeIf(queue(name, policy, nowMs).release(worker)));

@@ -36,7 +36,7 @@ public final class LedQueue {
     /** While the heap is short, a queue whose waiting and dead records take more than this delivers no new record. */
     private static final int MAX_BYTES_WHILE_HEAP_IS_SHORT = 32 << 10;
 
-    private record Lock(String holder, long deadlineMs) {
+    private record Lock(String holder, boolean sessionBound, long deadlineMs) {
         boolean isInherited() {
             return holder.equals(INHERITED);
         }
@@ -130,7 +130,7 @@ public final class LedQueue {
 
     private void lock(long first, long end, Worker worker) {
         long deadlineMs = nowMs + policy.lockMs(worker.sessionBound());
-        locks.put(first, end, new Lock(worker.id(), deadlineMs));
+        locks.put(first, end, new Lock(worker.id(), worker.sessionBound(), deadlineMs));
         inherited.remove(first, end);
         nextExpiryMs = Math.min(nextExpiryMs, deadlineMs);
     }
@@ -284,9 +284,17 @@ public final class LedQueue {
 
     /** Whether one of these workers has a lock that has not expired. It needs no {@link #advance}. */
     public boolean isHeldBy(Predicate<String> workers, long timeMs) {
+        return hasLock(lock -> workers.test(lock.holder()), timeMs);
+    }
+
+    /** Whether a change of the leader would make a worker repeat a job; see {@link Worker#sessionBound}. It needs no {@link #advance}. */
+    public boolean hasSessionBoundLocks(long timeMs) {
+        return hasLock(Lock::sessionBound, timeMs);
+    }
+
+    private boolean hasLock(Predicate<Lock> filter, long timeMs) {
         return locks.within(queues.logStartOffset(), Long.MAX_VALUE).stream()
-                .anyMatch(lock -> lock.value().deadlineMs() > timeMs
-                        && workers.test(lock.value().holder()));
+                .anyMatch(lock -> lock.value().deadlineMs() > timeMs && filter.test(lock.value()));
     }
 
     /** Releases all records of a worker that is gone. Returns whether it had any. */

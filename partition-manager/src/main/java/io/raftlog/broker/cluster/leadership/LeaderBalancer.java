@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -53,6 +54,9 @@ public final class LeaderBalancer {
     /** How long librdkafka stays with a follower unless it sees another leader. */
     private static final Duration FOLLOWER_STICKINESS = Duration.ofMinutes(5);
 
+    /** The longest wait for the jobs of Kafka's share consumers. Kafka itself balances leaders at this interval. */
+    private static final Duration MAX_WAIT_FOR_JOBS = Duration.ofMinutes(5);
+
     private final int nodeId;
     private final Supplier<MetadataImage> images;
     private final Supplier<Map<PartitionId, Integer>> led;
@@ -60,6 +64,7 @@ public final class LeaderBalancer {
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
     private final IntPredicate suspected;
+    private final Predicate<PartitionId> wouldRepeatJobs;
 
     private final LongSupplier nanoTime;
 
@@ -77,6 +82,9 @@ public final class LeaderBalancer {
      */
     private final Map<PartitionId, Long> handedOverNanos = new HashMap<>();
 
+    /** When the transfer of a misplaced partition first had to wait for jobs. */
+    private final Map<UUID, Long> waitingSinceNanos = new HashMap<>();
+
     /** The partitions that this node leads although it is not their preferred leader. */
     private List<PartitionId> misplaced = List.of();
 
@@ -90,6 +98,7 @@ public final class LeaderBalancer {
      * @param led the partitions that this node leads, with their leader epochs
      * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead tests whether a node is eligible for leadership
+     * @param wouldRepeatJobs tests whether a change of a partition's leader would make jobs of a queue run again
      */
     public LeaderBalancer(
             int nodeId,
@@ -99,6 +108,7 @@ public final class LeaderBalancer {
             Duration contactTimeout,
             IntPredicate mayLead,
             IntPredicate suspected,
+            Predicate<PartitionId> wouldRepeatJobs,
             LongSupplier nanoTime) {
         this.nodeId = nodeId;
         this.images = images;
@@ -107,6 +117,7 @@ public final class LeaderBalancer {
         this.contactTimeout = contactTimeout;
         this.mayLead = mayLead;
         this.suspected = suspected;
+        this.wouldRepeatJobs = wouldRepeatJobs;
         this.nanoTime = nanoTime;
     }
 
@@ -132,7 +143,7 @@ public final class LeaderBalancer {
                 eligiblePasses.remove(id.asUuid());
             } else if (passesSinceTransfer.remove(id.asUuid()) != null) {
                 eligiblePasses.put(id.asUuid(), -RETURN_BACKOFF_PASSES);
-            } else if (eligiblePasses.merge(id.asUuid(), 1, Integer::sum) >= STABLE_PASSES) {
+            } else if (eligiblePasses.merge(id.asUuid(), 1, Integer::sum) >= STABLE_PASSES && !waitsForJobs(id)) {
                 batch.add(new Transfer(id, preferred));
             }
             if (batch.size() == batchSize) {
@@ -147,6 +158,12 @@ public final class LeaderBalancer {
             }
         }
         transfer(batch, image);
+    }
+
+    private boolean waitsForJobs(PartitionId id) {
+        long now = nanoTime.getAsLong();
+        return wouldRepeatJobs.test(id)
+                && now - waitingSinceNanos.computeIfAbsent(id.asUuid(), first -> now) < MAX_WAIT_FOR_JOBS.toNanos();
     }
 
     private void findMisplaced(MetadataImage image) {
@@ -166,6 +183,7 @@ public final class LeaderBalancer {
         seenEpochs = epochs;
         Set<UUID> groupIds = misplaced.stream().map(PartitionId::asUuid).collect(Collectors.toSet());
         eligiblePasses.keySet().retainAll(groupIds);
+        waitingSinceNanos.keySet().retainAll(groupIds);
     }
 
     private boolean isHealthy(int node) {

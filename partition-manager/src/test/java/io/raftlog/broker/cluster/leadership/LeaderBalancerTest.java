@@ -18,12 +18,15 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LeaderBalancerTest {
     private final MemoryMetadata metadata = new MemoryMetadata(3, node -> "rack-" + node);
     private final MemoryGroups groups = new MemoryGroups();
     private final Set<Integer> ineligible = new HashSet<>();
     private Duration transferTime = Duration.ZERO;
+    private Duration elapsed = Duration.ZERO;
+    private boolean jobsRun;
     private final LeaderBalancer balancer = new LeaderBalancer(
             1,
             metadata::image,
@@ -32,7 +35,8 @@ class LeaderBalancerTest {
             Duration.ofSeconds(2),
             node -> !ineligible.contains(node),
             ineligible::contains,
-            () -> groups.transfers.size() * this.transferTime.toNanos());
+            id -> this.jobsRun,
+            () -> this.elapsed.toNanos() + groups.transfers.size() * this.transferTime.toNanos());
     private final RegisteredTopic orders = metadata.create("orders", 3, 3);
     /** The second partition, whose preferred leader is node 2. */
     private final UUID second = orders.partitionId(1).asUuid();
@@ -46,6 +50,23 @@ class LeaderBalancerTest {
         passes(1);
 
         assertThat(tooEarly).isEmpty();
+        assertThat(groups.transfers).containsExactly(new Transfer(second, 2));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTransferWaitsUntilItRepeatsNoJobOrFiveMinutesHavePassed(boolean jobsGoOn) throws Exception {
+        groups.lead(second, 7, follower(2, 0, 10), follower(3, 0, 10));
+        jobsRun = true;
+        passes(5);
+        elapsed = Duration.ofSeconds(299);
+        passes(5);
+        assertThat(groups.transfers).isEmpty();
+
+        jobsRun = jobsGoOn;
+        elapsed = elapsed.plusSeconds(jobsGoOn ? 1 : 0);
+        passes(1);
+
         assertThat(groups.transfers).containsExactly(new Transfer(second, 2));
     }
 
