@@ -237,6 +237,28 @@ class MirrorTest {
     }
 
     @Test
+    void anAdoptionNamesWhatItsTableLacksAndWhatAReplayWouldHarm() throws Exception {
+        create("w-users", 1, Map.of("cleanup.policy", "compact"));
+        create("w-grown", 1, Map.of());
+        commands.run("topic create w-users -p 1 -c cleanup.policy=compact");
+        commands.run("topic create w-grown -p 2");
+        commands.run("topic create w-new -p 1");
+        Path tails = Files.createTempDirectory(folder, "tails");
+        Files.createFile(tails.resolve("w-users-0-7-0a1b2c3d.jsonl"));
+
+        Commands.Command adoption = commands.start("mirror --apply --adopt --partial --save-to " + tails + from("w-*"))
+                .awaitOutput("in sync");
+
+        assertThat(adoption.printed())
+                .containsPattern("their records are only here: w-new\n")
+                .containsPattern("earlier runs .*: w-users-0-7-0a1b2c3d.jsonl\n")
+                .containsPattern("a replay replaces .*: w-users\n")
+                .contains("w-grown: it has 2 partitions here")
+                .doesNotContain("topic delete");
+        adoption.kill();
+    }
+
+    @Test
     @LongRunning("restarts of the broker")
     void badInputStopsOnePartitionAndTheTargetKeepsWhatItHas() throws Exception {
         List<String> bad = List.of("trimmed", "recreated", "truncated", "rewritten", "rotten");
@@ -294,8 +316,9 @@ class MirrorTest {
                 .hasSize(15)
                 .doesNotContain(10L);
 
-        commands.start("mirror --apply --adopt" + from("truncated,rewritten"))
-                .awaitOutput("in sync", "rewritten-0-10-", "truncated-0-10-");
+        Commands.Command adoption = commands.start("mirror --apply --adopt" + from("truncated,rewritten"))
+                .awaitOutput("rewritten-0-10-", "truncated-0-10-", "in sync");
+        assertThat(adoption.printed()).doesNotContain("compaction or retention");
         assertThat(commands.run("mirror compare" + from("truncated,rewritten"))).startsWith("equal");
     }
 

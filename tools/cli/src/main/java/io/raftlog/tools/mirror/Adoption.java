@@ -150,8 +150,12 @@ public final class Adoption {
                                             each.cut().offset(),
                                             /* needsAllReplicas= */ true,
                                             clock);
+                    // Otherwise the point is 0 only because the cut is within the first batch or transaction.
+                    boolean mayLackRecords = each.isOutdated()
+                            || each.plan().settings().isCompacted()
+                            || each.log().start() > 0;
                     Workers.await(copies.truncate(each.log().id(), mark, point, each.end()));
-                    if (point == 0 && each.cut().offset() > 0) {
+                    if (point == 0 && each.cut().offset() > 0 && mayLackRecords) {
                         emptied.add(each);
                     }
                     return null;

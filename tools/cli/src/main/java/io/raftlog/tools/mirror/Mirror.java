@@ -235,6 +235,10 @@ public final class Mirror implements AutoCloseable {
         topicsByNote.forEach((note, topics) -> notes.add(names(topics) + ": " + note));
         plans.orphans()
                 .forEach((topic, reason) -> notes.add("topic " + topic.name() + " " + reason + ", and is stopped"));
+        if (options.existing() == Existing.ADOPT && !plans.onlyOnTarget().isEmpty()) {
+            notes.add("the source lacks these topics, so they stay as they are, and their records are only here: "
+                    + names(plans.onlyOnTarget()));
+        }
         Set<TopicPartition> all =
                 partitionsOf(plans.topics().stream().map(TopicPlan::source).toList());
         return new Plan(

@@ -35,8 +35,9 @@ final class TopicSync {
      *
      * @param orphans the mirrored topics whose source is gone, each with the reason
      * @param anyPromoted whether a topic of the source takes producers on the target
+     * @param onlyOnTarget the selected topics that the source lacks, and that are no mirrors
      */
-    record Plans(List<TopicPlan> topics, Map<Topic, String> orphans, boolean anyPromoted) {}
+    record Plans(List<TopicPlan> topics, Map<Topic, String> orphans, boolean anyPromoted, List<String> onlyOnTarget) {}
 
     private final RaftlogClient client;
     private final String sourceId;
@@ -104,7 +105,13 @@ final class TopicSync {
         return new Plans(
                 List.copyOf(plans.values()),
                 orphans,
-                anyFenced || plans.values().stream().anyMatch(plan -> plan.action() == Action.PROMOTED));
+                anyFenced || plans.values().stream().anyMatch(plan -> plan.action() == Action.PROMOTED),
+                copies.values().stream()
+                        .filter(copy -> complete && MirrorStatus.sourceOf(copy).isEmpty())
+                        .map(Topic::name)
+                        .filter(name ->
+                                !name.startsWith("__") && options.topics().includes(name))
+                        .toList());
     }
 
     private Optional<Action> action(
@@ -149,6 +156,14 @@ final class TopicSync {
             refusal = "is a mirror of " + mark;
         } else if (existing == Mirror.Existing.REFUSE && report != null && isOfSource(report.source())) {
             return Optional.of(Action.PROMOTED);
+        } else if (options.existing() == Mirror.Existing.ADOPT
+                && copy.partitions().size() > topic.partitions()) {
+            // Deleting the topic would lose the records that an adoption is there to save.
+            refusals.add(
+                    "topic " + copy.name() + ": it has " + copy.partitions().size() + " partitions here, and only "
+                            + topic.partitions() + " on the source",
+                    "add the missing partitions on the source, and run this again");
+            return Optional.empty();
         } else if (existing == Mirror.Existing.REFUSE) {
             refusal = "is no mirror of this source";
             refusals.advise("--adopt makes it a mirror, and saves the records that the source lacks to files");

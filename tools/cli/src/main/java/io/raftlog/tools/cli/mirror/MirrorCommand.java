@@ -20,6 +20,7 @@ import io.raftlog.tools.mirror.MirrorStore;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Source;
 import io.raftlog.tools.mirror.TailFile;
+import io.raftlog.tools.mirror.TopicPlan;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -198,7 +199,19 @@ public final class MirrorCommand extends SourceSubcommand {
             notes.add("compaction or retention has passed the common records, so these partitions are copied whole: "
                     + Mirror.names(result.copiedAgain()));
         }
+        if (applies) {
+            saveTo.otherFilesNote(stdio(), result.cuts()).ifPresent(notes::add);
+        }
         notes.addAll(replayNotes(result.cuts()));
+        List<String> compacted = plan.topics().stream()
+                .filter(topic -> topic.action() == TopicPlan.Action.ADOPT
+                        && topic.settings().isCompacted())
+                .map(TopicPlan::name)
+                .toList();
+        if (!compacted.isEmpty()) {
+            notes.add("a replay replaces the newer values of its keys in these compacted topics: "
+                    + Mirror.names(compacted));
+        }
         return result.cuts();
     }
 
