@@ -120,6 +120,17 @@ class ArchitectureRules {
                 .check(PRODUCTION);
     }
 
+    @Test
+    void onlyTheObjectStoreImportsTheSdkOfAws() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("io.raftlog.tools.objectstore..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("software.amazon..")
+                .check(PRODUCTION);
+    }
+
     /** Kafka's {@code ConfigDef}, a public API, may be used anywhere. */
     @Test
     void onlyTheHostedCoordinatorTheKafkaListenerAndKafkaClientsImportKafka() {

@@ -4,7 +4,6 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.error.RaftlogException;
-import io.raftlog.common.FileTree;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
@@ -23,7 +22,6 @@ import io.raftlog.tools.mirror.Workers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,6 +35,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 
 /**
@@ -46,9 +46,6 @@ import java.util.stream.Collectors;
  * <p>Confined to one thread, except that partitions are copied in parallel.
  */
 public final class Backup {
-    /** The folder and the manifest of a complete backup. */
-    public record Result(Path folder, Manifest manifest) {}
-
     /** Receives the progress of a backup. Called by several threads. */
     public interface Listener {
         /** Called after each read. Blocking here throttles the backup. */
@@ -63,9 +60,8 @@ public final class Backup {
 
     private final RaftlogClient client;
     private final Copies copies;
-    private final Instant startTime = Instant.now();
-    private final BackupFolder folder;
-    private final Path target;
+    private final Instant startTime;
+    private final NewBackup target;
     private final Set<String> selectedTopics;
     private final Listener listener;
     private final Map<PartitionId, Partition> finished = new ConcurrentHashMap<>();
@@ -77,59 +73,106 @@ public final class Backup {
     private List<Topic> topics = List.of();
     private long lastCheckpointNanos = System.nanoTime();
 
-    private Backup(RaftlogClient client, BackupFolder folder, Set<String> selectedTopics, Listener listener)
-            throws IOException {
+    private Backup(
+            RaftlogClient client, NewBackup target, Instant startTime, Set<String> selectedTopics, Listener listener) {
         this.client = client;
         this.copies = client.admin().copies();
-        this.folder = folder;
-        this.target = folder.begin(startTime);
+        this.target = target;
+        this.startTime = startTime;
         this.selectedTopics = selectedTopics;
         this.listener = listener;
     }
 
     /**
-     * Makes a backup in a new subfolder of {@code folder}. If the backup fails, the next backup resumes it. It lacks
+     * Makes a backup in a store. If the backup fails, the next backup resumes it. It lacks
      * the topics and groups that the client may not describe.
      *
      * @param topics the names of the topics to back up; empty for all topics
      * @param withAccess whether a backup of all topics includes users, ACLs and quotas
      */
-    public static Result of(
-            RaftlogClient client, Path folder, Set<String> topics, boolean withAccess, Listener listener)
+    public static StoredBackup of(
+            RaftlogClient client, BackupStore store, Set<String> topics, boolean withAccess, Listener listener)
             throws Exception {
         Optional<AccessCopy> access = withAccess && topics.isEmpty()
                 ? Optional.of(AccessCopy.of(client.admin().security()))
                 : Optional.empty();
-        try (BackupFolder backups = BackupFolder.open(folder)) {
-            return new Backup(client, backups, topics, listener).run(access);
+        Instant now = Instant.now();
+        try (NewBackup target = store.begin(now, topics)) {
+            return new Backup(client, target, now, topics, listener).run(access);
         }
     }
 
-    /** Verifies a backup, or the newest backup in a folder. Throws if any part of it is missing, damaged or invalid. */
-    public static Result verify(Path folder) throws Exception {
-        Path backup = BackupFolder.find(folder);
-        Manifest manifest = Manifest.read(backup);
+    /**
+     * Reads a whole backup. Throws if any part of it is missing, damaged or invalid.
+     *
+     * @param onRead gets the size of each batch; called by several threads
+     */
+    public static void verify(StoredBackup backup, IntConsumer onRead) throws Exception {
+        backup.requireFiles();
         Refusals refusals = new Refusals();
-        for (Topic topic : manifest.topics()) {
+        List<Callable<Void>> tasks = new ArrayList<>();
+        for (Topic topic : backup.manifest().topics()) {
             for (Partition partition : topic.partitions()) {
-                for (RecordFile file : partition.files()) {
-                    Path files = BackupFolder.of(backup, topic.name(), partition.partition());
-                    file.read(files, batch -> {
-                        if (Span.of(batch).validated() instanceof Span.Invalid invalid) {
-                            refusals.add(
-                                    files.resolve(file.name()) + ": the batch with offsets " + batch.baseOffset()
-                                            + " to " + batch.lastOffset() + " is invalid: " + invalid.reason(),
-                                    "restore --skip-invalid-batches leaves the offsets of invalid batches empty");
-                        }
-                    });
-                }
+                PartitionFiles files = backup.files(topic, partition.partition());
+                partition
+                        .files()
+                        .forEach(file -> tasks.add(() -> {
+                            verify(files, file, refusals, onRead);
+                            return null;
+                        }));
             }
         }
-        refusals.throwIfAny("the backup " + backup + " cannot be restored as a whole");
-        return new Result(backup, manifest);
+        Workers.run(tasks);
+        refusals.throwIfAny("the backup " + backup.location() + " cannot be restored as a whole");
     }
 
-    private Result run(Optional<AccessCopy> access) throws Exception {
+    private static void verify(PartitionFiles files, RecordFile file, Refusals refusals, IntConsumer onRead)
+            throws Exception {
+        file.read(files, batch -> {
+            if (Span.of(batch).validated() instanceof Span.Invalid invalid) {
+                refusals.add(
+                        files.locationOf(file) + ": the batch with offsets " + batch.baseOffset() + " to "
+                                + batch.lastOffset() + " is invalid: " + invalid.reason(),
+                        "restore --skip-invalid-batches leaves the offsets of invalid batches empty");
+            }
+            onRead.accept(batch.sizeInBytes());
+        });
+    }
+
+    /**
+     * Returns the backups that a new one makes obsolete, after checking that it has all its files. Only older backups of the same cluster and
+     * the same scope count, so that a backup of one topic, or one without users, displaces no complete one.
+     *
+     * @param kept the number of backups to keep, including the new one
+     * @param warnings gets the backups that are spared
+     */
+    public static List<StoredBackup> obsolete(
+            BackupStore store, StoredBackup newest, int kept, Consumer<String> warnings) throws IOException {
+        newest.requireFiles();
+        Manifest successor = newest.manifest();
+        Set<UUID> topicIds = successor.topics().stream().map(Topic::id).collect(Collectors.toSet());
+        List<StoredBackup> older = new ArrayList<>();
+        for (StoredBackup backup : store.list()) {
+            Manifest other = backup.manifest();
+            if (!other.begun().isBefore(successor.begun())
+                    || !other.clusterId().equals(successor.clusterId())
+                    || !other.selection().equals(successor.selection())
+                    || other.access().isPresent() != successor.access().isPresent()) {
+                continue;
+            }
+            // The replacement of a lost cluster often has its id, but never the ids of its topics.
+            if (other.topics().isEmpty()
+                    || other.topics().stream().map(Topic::id).anyMatch(topicIds::contains)) {
+                older.add(backup);
+            } else {
+                warnings.accept("kept " + backup.location()
+                        + ", because the cluster has none of its topics; delete it yourself once it is not needed");
+            }
+        }
+        return older.stream().skip(kept - 1L).toList();
+    }
+
+    private StoredBackup run(Optional<AccessCopy> access) throws Exception {
         Map<String, Map<String, String>> groupConfigs = Workers.await(copies.groupConfigs());
         Moment moment;
         try {
@@ -147,10 +190,10 @@ public final class Backup {
         Manifest manifest = selectedTopics.isEmpty() ? all : all.only(selectedTopics);
         for (Topic topic : deleted) {
             if (manifest.topics().stream().noneMatch(kept -> kept.name().equals(topic.name()))) {
-                FileTree.delete(BackupFolder.of(target, topic.name()));
+                target.remove(topic);
             }
         }
-        return new Result(folder.complete(target, manifest), manifest);
+        return target.complete(manifest);
     }
 
     /** Takes another moment while compaction has passed the last one. Each leaves less to copy. */
@@ -236,7 +279,7 @@ public final class Backup {
         for (Topic topic : topics) {
             if (!ids.contains(topic.id())) {
                 leaveOut(topic);
-                FileTree.delete(BackupFolder.of(target, topic.name()));
+                target.remove(topic);
             }
         }
         topics = current.stream().map(Backup::withoutRecords).toList();
@@ -281,12 +324,12 @@ public final class Backup {
             if (copy != null) {
                 return copy.copyTo(end.isPresent() ? end.get() : Workers.await(copies.end(id)));
             }
-            Path directory = BackupFolder.create(target, topic.name(), id.partition());
-            copy = new PartitionCopy(copies, id, topic.name() + "/" + id.partition(), directory, listener, files -> {
+            NewBackup.PartitionWriter writer = target.writer(topic, id.partition());
+            copy = new PartitionCopy(copies, id, topic.name() + "/" + id.partition(), writer, listener, files -> {
                 finished.put(id, files);
                 maybeCheckpoint();
             });
-            long current = copy.begin(first -> folder.link(topic, id.partition(), first, directory));
+            long current = copy.begin();
             started.put(id, copy);
             return copy.copyTo(end.orElse(new Copies.End(current, Map.of())));
         } catch (RaftlogException e) {
@@ -312,7 +355,7 @@ public final class Backup {
 
     /** Writes a manifest of the finished files, so that an interrupted backup can be resumed. */
     private synchronized void checkpoint() throws IOException {
-        BackupFolder.write(target, manifest(List.of(), Map.of(), Optional.empty()));
+        target.checkpoint(manifest(List.of(), Map.of(), Optional.empty()));
         lastCheckpointNanos = System.nanoTime();
     }
 
@@ -330,7 +373,8 @@ public final class Backup {
                         .toList(),
                 groups,
                 groupConfigs,
-                access);
+                access,
+                selectedTopics);
     }
 
     private List<Group> groups(Moment moment) {

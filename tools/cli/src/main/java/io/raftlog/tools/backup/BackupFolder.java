@@ -4,10 +4,10 @@ import io.raftlog.common.FileTree;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.output.CommandFailure;
-import io.raftlog.tools.admin.output.Json;
-import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.FileAlreadyExistsException;
@@ -18,11 +18,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -35,54 +35,50 @@ import java.util.stream.Stream;
  * <p>Topic and file names come from nodes and manifests, and are not trusted. Every path in a backup is built by
  * {@link #child}, which prevents path traversal through a name or a symbolic link.
  *
- * <p>Only one process at a time can open the folder for writing.
+ * <p>Only one process at a time can change the folder.
  */
-final class BackupFolder implements AutoCloseable {
-    private static final DateTimeFormatter NAME_FORMAT =
-            DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS'Z'").withZone(ZoneOffset.UTC);
+public final class BackupFolder implements BackupStore {
+    private static final String MANIFEST = "backup.json";
     private static final String INCOMPLETE = ".incomplete";
-    /**
-     * The name pattern of an incomplete backup. It is strict, so that a user's files are never mistaken for an
-     * incomplete backup and deleted.
-     */
-    private static final Pattern INCOMPLETE_NAME =
-            Pattern.compile("\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\d\\.\\d{3}Z\\.incomplete");
-
+    private static final Pattern INCOMPLETE_NAME = Pattern.compile(NAME + Pattern.quote(INCOMPLETE));
     private static final String TOPICS = "topics";
-
-    /**
-     * The minimum size of a file that is linked from an earlier backup. Smaller files are copied again, because
-     * frequent backups would otherwise accumulate many small files.
-     */
-    private static final long MIN_LINK_BYTES = 16 << 20;
+    private static final long MAX_FILE_BYTES = 1 << 30;
 
     /** An earlier backup. If that backup was interrupted, its manifest lists only the finished files. */
     private record Previous(Path folder, Manifest manifest) {}
 
     private final Path folder;
-    private final FileChannel lock;
-    private final List<Previous> previous;
 
-    private BackupFolder(Path folder, FileChannel lock, List<Previous> previous) {
+    /** @param folder a backup, or a folder of backups */
+    public BackupFolder(Path folder) {
         this.folder = folder;
-        this.lock = lock;
-        this.previous = previous;
     }
 
-    /** Opens and locks the folder for a new backup. Creates the folder if necessary. */
-    static BackupFolder open(Path folder) throws IOException {
+    /** Locks the folder, and creates it if necessary. The new backup's name ends in {@code .incomplete} until it is complete. */
+    @Override
+    public NewBackup begin(Instant now, Set<String> selection) throws IOException {
         OwnerOnly.createDirectory(folder);
-        FileChannel file = OwnerOnly.open(child(folder, ".lock"), StandardOpenOption.CREATE);
+        FileChannel lock = lock();
         try {
-            if (!tryLock(file)) {
-                throw CommandFailure.failed("another backup to " + folder + " is running");
-            }
             removeUnfinished(folder);
-            return new BackupFolder(folder, file, previous(folder));
+            Path backup = child(folder, BackupStore.nameOf(now) + INCOMPLETE);
+            if (Files.exists(backup)) {
+                throw new FileAlreadyExistsException(backup.toString());
+            }
+            return new Incomplete(lock, previous(folder), OwnerOnly.createDirectory(backup));
         } catch (IOException | RuntimeException e) {
-            file.close();
+            lock.close();
             throw e;
         }
+    }
+
+    private FileChannel lock() throws IOException {
+        FileChannel file = OwnerOnly.open(child(folder, ".lock"), StandardOpenOption.CREATE);
+        if (!tryLock(file)) {
+            file.close();
+            throw CommandFailure.failed("another backup to " + folder + " is running");
+        }
+        return file;
     }
 
     private static boolean tryLock(FileChannel file) {
@@ -122,7 +118,7 @@ final class BackupFolder implements AutoCloseable {
 
     private static Set<Path> finished(Path backup) throws IOException {
         try {
-            return Manifest.read(backup).topics().stream()
+            return read(backup).topics().stream()
                     .flatMap(topic -> topic.partitions().stream()
                             .flatMap(partition -> partition.files().stream()
                                     .map(file -> child(of(backup, topic.name(), partition.partition()), file.name()))))
@@ -137,7 +133,7 @@ final class BackupFolder implements AutoCloseable {
         List<Previous> found = new ArrayList<>();
         for (Path each : newestFirst(folder)) {
             try {
-                found.add(new Previous(each, Manifest.read(each)));
+                found.add(new Previous(each, read(each)));
             } catch (CommandFailure damaged) {
                 // Skip the damaged backup and try an older one. If there is no usable earlier backup, the new backup
                 // copies all records from the cluster.
@@ -152,7 +148,7 @@ final class BackupFolder implements AutoCloseable {
 
     private static List<Path> newestFirst(Path folder) throws IOException {
         try (Stream<Path> entries = subfolders(folder)) {
-            return entries.filter(each -> Files.exists(each.resolve(Manifest.NAME)))
+            return entries.filter(each -> Files.exists(each.resolve(MANIFEST)))
                     .sorted(Comparator.reverseOrder())
                     .toList();
         }
@@ -168,39 +164,62 @@ final class BackupFolder implements AutoCloseable {
         return INCOMPLETE_NAME.matcher(String.valueOf(backup.getFileName())).matches();
     }
 
-    /** Returns {@code folder} if it is a complete backup itself, or else the newest complete backup in it. */
-    static Path find(Path folder) throws IOException {
-        if (Files.exists(folder.resolve(Manifest.NAME)) && !isIncomplete(folder)) {
-            return folder;
+    @Override
+    public StoredBackup find() throws IOException {
+        if (Files.exists(folder.resolve(MANIFEST)) && !isIncomplete(folder)) {
+            return stored(folder, read(folder));
         }
-        if (!Files.isDirectory(folder)) {
-            throw CommandFailure.failed("there is no folder " + folder);
-        }
-        return newestFirst(folder).stream()
-                .filter(each -> !isIncomplete(each))
+        Path newest = completeBackups().stream()
                 .findFirst()
                 .orElseThrow(() -> CommandFailure.failed(
                         "there is no complete backup in " + folder, "make one:  raftlog backup --to " + folder));
+        return stored(newest, read(newest));
     }
 
-    /** Creates the folder of a new backup. Its name ends in {@code .incomplete} until the backup is complete. */
-    Path begin(Instant now) throws IOException {
-        Path backup = child(folder, NAME_FORMAT.format(now) + INCOMPLETE);
-        if (Files.exists(backup)) {
-            throw new FileAlreadyExistsException(backup.toString());
+    /** A backup that the user has renamed is left out, and so never deleted. */
+    @Override
+    public List<StoredBackup> list() throws IOException {
+        List<StoredBackup> backups = new ArrayList<>();
+        for (Path backup : completeBackups()) {
+            if (String.valueOf(backup.getFileName()).matches(NAME)) {
+                backups.add(stored(backup, read(backup)));
+            }
         }
-        return OwnerOnly.createDirectory(backup);
+        return backups;
     }
 
-    /** Creates the folder of a partition in a new backup. */
-    static Path create(Path backup, String topic, int partition) throws IOException {
-        OwnerOnly.createDirectory(child(backup, TOPICS));
-        OwnerOnly.createDirectory(of(backup, topic));
-        return OwnerOnly.createDirectory(of(backup, topic, partition));
+    private List<Path> completeBackups() throws IOException {
+        if (!Files.isDirectory(folder)) {
+            throw CommandFailure.failed("there is no folder " + folder);
+        }
+        return newestFirst(folder).stream().filter(each -> !isIncomplete(each)).toList();
+    }
+
+    private static Manifest read(Path backup) throws IOException {
+        Path file = child(backup, MANIFEST);
+        return Manifest.parse(Files.readAllBytes(file), file.toString());
+    }
+
+    private static StoredBackup stored(Path backup, Manifest manifest) {
+        return new StoredBackup(
+                backup.toString(), manifest, (topic, partition) -> new Directory(of(backup, topic.name(), partition)));
+    }
+
+    @Override
+    public Optional<String> delete(List<StoredBackup> backups) throws IOException {
+        try (FileChannel lock = lock()) {
+            for (StoredBackup backup : backups) {
+                // A backup that is partly deleted must look neither complete nor resumable.
+                Path doomed = Files.move(Path.of(backup.location()), Path.of(backup.location() + INCOMPLETE));
+                Files.delete(doomed.resolve(MANIFEST));
+                FileTree.delete(doomed);
+            }
+        }
+        return Optional.empty();
     }
 
     /** Returns an entry of the directory. Throws if the name is not a plain file name, or names a symbolic link. */
-    static Path child(Path directory, String name) {
+    private static Path child(Path directory, String name) {
         if (!Names.isName(name)) {
             throw CommandFailure.failed(
                     "\"" + Names.printable(name) + "\" is not a valid name in " + directory,
@@ -227,83 +246,6 @@ final class BackupFolder implements AutoCloseable {
         return child(of(backup, topic), Integer.toString(partition));
     }
 
-    /**
-     * Reuses the oldest files of a partition from an earlier backup. Creates hard links to them in {@code into}, so
-     * that their records need not be copied again.
-     *
-     * @param first the partition's current log start offset
-     * @return the linked files; empty if there are none
-     */
-    List<RecordFile> link(Topic topic, int partition, long first, Path into) throws IOException {
-        for (Previous backup : previous) {
-            List<RecordFile> files = backup.manifest().topics().stream()
-                    // Files of compacted topics are not reused. A key may have been deleted since the earlier backup,
-                    // and its tombstone compacted away. The old file would then resurrect the key.
-                    .filter(known -> known.id().equals(topic.id()) && !known.compacted() && !topic.compacted())
-                    .flatMap(known -> known.partitions().stream())
-                    .filter(known -> known.partition() == partition)
-                    .findFirst()
-                    .map(Partition::files)
-                    .orElse(List.of())
-                    .stream()
-                    .dropWhile(file -> file.end() <= first)
-                    .takeWhile(file -> file.bytes() >= MIN_LINK_BYTES)
-                    .toList();
-            if (!files.isEmpty() && tryLink(files, backup.folder(), topic.name(), partition, into)) {
-                return files;
-            }
-        }
-        return List.of();
-    }
-
-    /**
-     * Creates hard links in the folder {@code into} to the partition's files in the earlier {@code backup}. Returns
-     * false, and leaves no links, if hard links are unsupported or if a file is missing or is a symbolic link.
-     */
-    private static boolean tryLink(List<RecordFile> files, Path backup, String topic, int partition, Path into)
-            throws IOException {
-        try {
-            Path from = of(backup, topic, partition);
-            for (RecordFile file : files) {
-                Files.createLink(into.resolve(file.name()), child(from, file.name()));
-            }
-            return true;
-        } catch (IOException | UnsupportedOperationException | CommandFailure e) {
-            for (RecordFile file : files) {
-                Files.deleteIfExists(into.resolve(file.name()));
-            }
-            return false;
-        }
-    }
-
-    /** Replaces the manifest atomically. */
-    static void write(Path backup, Manifest manifest) throws IOException {
-        Path temporary = backup.resolve(Manifest.NAME + ".tmp");
-        OwnerOnly.write(temporary, Json.indented(manifest) + "\n");
-        force(temporary);
-        Files.move(temporary, backup.resolve(Manifest.NAME), StandardCopyOption.ATOMIC_MOVE);
-    }
-
-    /** Syncs a backup and renames it to its final name. Deletes the interrupted backups that it supersedes. */
-    Path complete(Path backup, Manifest manifest) throws IOException {
-        write(backup, manifest);
-        try (Stream<Path> all = Files.walk(backup)) {
-            for (Path each : all.filter(Files::isDirectory).toList()) {
-                force(each);
-            }
-        }
-        String name = String.valueOf(backup.getFileName());
-        Path complete = backup.resolveSibling(name.substring(0, name.length() - INCOMPLETE.length()));
-        Files.move(backup, complete, StandardCopyOption.ATOMIC_MOVE);
-        force(folder);
-        try (Stream<Path> entries = subfolders(folder)) {
-            for (Path each : entries.filter(BackupFolder::isIncomplete).toList()) {
-                FileTree.delete(each);
-            }
-        }
-        return complete;
-    }
-
     private static void force(Path path) throws IOException {
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
             file.force(true);
@@ -311,7 +253,158 @@ final class BackupFolder implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
-        lock.close();
+    public void close() {}
+
+    @Override
+    public String toString() {
+        return folder.toString();
+    }
+
+    private static class Directory implements PartitionFiles {
+        final Path directory;
+
+        Directory(Path directory) {
+            this.directory = directory;
+        }
+
+        @Override
+        public String locationOf(RecordFile file) {
+            return directory.resolve(file.name()).toString();
+        }
+
+        @Override
+        public OptionalLong bytesOf(RecordFile file) throws IOException {
+            Path path = child(directory, file.name());
+            return Files.exists(path) ? OptionalLong.of(Files.size(path)) : OptionalLong.empty();
+        }
+
+        @Override
+        public InputStream open(RecordFile file, long position) throws IOException {
+            return Channels.newInputStream(
+                    FileChannel.open(child(directory, file.name())).position(position));
+        }
+    }
+
+    private final class Incomplete implements NewBackup {
+        private final FileChannel lock;
+        private final List<Previous> previous;
+        private final Path backup;
+
+        Incomplete(FileChannel lock, List<Previous> previous, Path backup) {
+            this.lock = lock;
+            this.previous = previous;
+            this.backup = backup;
+        }
+
+        @Override
+        public PartitionWriter writer(Topic topic, int partition) throws IOException {
+            OwnerOnly.createDirectory(child(backup, TOPICS));
+            OwnerOnly.createDirectory(of(backup, topic.name()));
+            return new Writer(
+                    OwnerOnly.createDirectory(of(backup, topic.name(), partition)), topic, partition, previous);
+        }
+
+        @Override
+        public void remove(Topic topic) throws IOException {
+            FileTree.delete(of(backup, topic.name()));
+        }
+
+        @Override
+        public void checkpoint(Manifest manifest) throws IOException {
+            Path temporary = backup.resolve(MANIFEST + ".tmp");
+            OwnerOnly.write(temporary, manifest.json());
+            force(temporary);
+            Files.move(temporary, backup.resolve(MANIFEST), StandardCopyOption.ATOMIC_MOVE);
+        }
+
+        @Override
+        public StoredBackup complete(Manifest manifest) throws IOException {
+            checkpoint(manifest);
+            try (Stream<Path> all = Files.walk(backup)) {
+                for (Path each : all.filter(Files::isDirectory).toList()) {
+                    force(each);
+                }
+            }
+            String name = String.valueOf(backup.getFileName());
+            Path complete = backup.resolveSibling(name.substring(0, name.length() - INCOMPLETE.length()));
+            Files.move(backup, complete, StandardCopyOption.ATOMIC_MOVE);
+            force(folder);
+            try (Stream<Path> entries = subfolders(folder)) {
+                for (Path each : entries.filter(BackupFolder::isIncomplete).toList()) {
+                    FileTree.delete(each);
+                }
+            }
+            return stored(complete, manifest);
+        }
+
+        @Override
+        public void close() throws IOException {
+            lock.close();
+        }
+    }
+
+    private static final class Writer extends Directory implements NewBackup.PartitionWriter {
+        private final Topic topic;
+        private final int partition;
+        private final List<Previous> previous;
+
+        Writer(Path directory, Topic topic, int partition, List<Previous> previous) {
+            super(directory);
+            this.topic = topic;
+            this.partition = partition;
+            this.previous = previous;
+        }
+
+        @Override
+        public List<RecordFile> reuse(long logStartOffset) throws IOException {
+            for (Previous backup : previous) {
+                List<RecordFile> files = backup.manifest().reusableFiles(topic, partition, logStartOffset);
+                if (!files.isEmpty() && tryLink(files, backup.folder())) {
+                    return files;
+                }
+            }
+            return List.of();
+        }
+
+        /**
+         * Creates hard links to the partition's files in an earlier backup. Returns false, and leaves no links, if hard links are
+         * unsupported or if a file is missing or is a symbolic link.
+         */
+        private boolean tryLink(List<RecordFile> files, Path backup) throws IOException {
+            try {
+                Path from = of(backup, topic.name(), partition);
+                for (RecordFile file : files) {
+                    Files.createLink(directory.resolve(file.name()), child(from, file.name()));
+                }
+                return true;
+            } catch (IOException | UnsupportedOperationException | CommandFailure e) {
+                for (RecordFile file : files) {
+                    remove(file.first());
+                }
+                return false;
+            }
+        }
+
+        @Override
+        public long maxFileBytes() {
+            return MAX_FILE_BYTES;
+        }
+
+        /** Fails if the file exists. It would be a hard link to a file of an earlier backup, so writing to it would damage that backup. */
+        @Override
+        public FileChannel create(long first) throws IOException {
+            return OwnerOnly.open(directory.resolve(RecordFile.nameOf(first)), StandardOpenOption.CREATE_NEW);
+        }
+
+        @Override
+        public RecordFile persist(RecordFile file, FileChannel content) throws IOException {
+            content.force(true);
+            return file;
+        }
+
+        @Override
+        public void remove(long first) throws IOException {
+            Files.deleteIfExists(directory.resolve(RecordFile.nameOf(first)));
+        }
     }
 }

@@ -1,14 +1,12 @@
 package io.raftlog.tools.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.Json;
 import io.raftlog.tools.mirror.AccessCopy;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -20,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The table of contents of a backup, stored as {@value #NAME} in the backup's folder.
+ * The table of contents of a backup, which is stored as JSON.
  *
  * <p>Immutable.
  *
@@ -28,6 +26,7 @@ import java.util.stream.Stream;
  * @param begun the start time; every record acknowledged before it is in the backup
  * @param groupConfigs the settings of groups, by group id; absent from old backups
  * @param access users, ACLs and quotas; absent from old backups, and from those of selected topics
+ * @param selection the topics that the backup was asked for; empty if it was asked for all
  */
 public record Manifest(
         int format,
@@ -36,14 +35,20 @@ public record Manifest(
         List<Topic> topics,
         List<Group> groups,
         @JsonSetter(nulls = Nulls.AS_EMPTY) Map<String, Map<String, String>> groupConfigs,
-        Optional<AccessCopy> access) {
-    static final String NAME = "backup.json";
+        Optional<AccessCopy> access,
+
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
+        Set<String> selection) {
     static final int FORMAT = 1;
+
+    /** Smaller files are copied again, because frequent backups would otherwise accumulate many small files. */
+    private static final long MIN_REUSED_BYTES = 16 << 20;
 
     public Manifest {
         topics = List.copyOf(topics);
         groups = List.copyOf(groups);
         groupConfigs = Map.copyOf(groupConfigs);
+        selection = Set.copyOf(selection);
     }
 
     /**
@@ -172,17 +177,42 @@ public record Manifest(
                 topics.stream().filter(topic -> names.contains(topic.name())).toList(),
                 selectedGroups,
                 configs,
-                Optional.empty());
+                Optional.empty(),
+                names);
     }
 
-    /** Reads a backup's manifest. If the file is damaged or has another format, the exception names the file. */
-    static Manifest read(Path backup) throws IOException {
-        Path file = BackupFolder.child(backup, NAME);
+    /** Returns the oldest files of a partition that a later backup may take over, so that their records need not be copied again. */
+    List<RecordFile> reusableFiles(Topic topic, int partition, long logStartOffset) {
+        return topics.stream()
+                // Files of compacted topics are not reused. A key may have been deleted since this backup, and its
+                // tombstone compacted away. The old file would then resurrect the key.
+                .filter(known -> known.id().equals(topic.id()) && !known.compacted() && !topic.compacted())
+                .flatMap(known -> known.partitions().stream())
+                .filter(known -> known.partition() == partition)
+                .flatMap(known -> known.files().stream())
+                .dropWhile(file -> file.end() <= logStartOffset)
+                .takeWhile(file -> file.bytes() >= MIN_REUSED_BYTES)
+                .toList();
+    }
+
+    /** Whether this backup was asked for all topics of another {@link #selection}. */
+    boolean covers(Set<String> other) {
+        return selection.isEmpty() || (!other.isEmpty() && selection.containsAll(other));
+    }
+
+    String json() {
+        return Json.indented(this) + "\n";
+    }
+
+    /** Throws a {@link CommandFailure} that names the file if it is damaged or has another format. */
+    static Manifest parse(byte[] json, String file) {
         Manifest manifest;
         try {
-            manifest = Json.read(Files.readAllBytes(file), Manifest.class);
+            manifest = Json.read(json, Manifest.class);
         } catch (IllegalArgumentException e) {
-            throw CommandFailure.failed(file + " is damaged: it " + e.getMessage(), "use another backup");
+            throw CommandFailure.failed(
+                    file + " is damaged: it " + e.getMessage(),
+                    "use another backup, and delete this file to give this one up");
         }
         if (manifest.format() != FORMAT) {
             throw CommandFailure.failed(

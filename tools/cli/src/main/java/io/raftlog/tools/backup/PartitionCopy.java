@@ -12,8 +12,6 @@ import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.mirror.Workers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -25,22 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to one thread at a time.
  */
 final class PartitionCopy {
-    /** Reuses the files of an earlier backup, so that their records need not be copied again. */
-    interface Linker {
-        /**
-         * Hard-links the earlier backup's files that are still valid into the new backup, and returns them.
-         *
-         * @param first the partition's current log start offset
-         */
-        List<RecordFile> from(long first) throws IOException;
-    }
-
     /** Called whenever a file is finished. */
     interface Progress {
         void reached(Partition partition) throws IOException;
     }
-
-    private static final long MAX_FILE_BYTES = 1 << 30;
 
     /** The number of consecutive empty reads after which a warning is printed. Each such read takes half a second. */
     private static final int EMPTY_READS_BEFORE_WARNING = 10;
@@ -48,7 +34,7 @@ final class PartitionCopy {
     private final Copies copies;
     private final PartitionId id;
     private final String name;
-    private final Path folder;
+    private final NewBackup.PartitionWriter target;
     private final Backup.Listener listener;
     private final Progress progress;
     private final List<RecordFile> files = new ArrayList<>();
@@ -60,21 +46,26 @@ final class PartitionCopy {
 
     /** @param name the partition name to use in messages */
     PartitionCopy(
-            Copies copies, PartitionId id, String name, Path folder, Backup.Listener listener, Progress progress) {
+            Copies copies,
+            PartitionId id,
+            String name,
+            NewBackup.PartitionWriter target,
+            Backup.Listener listener,
+            Progress progress) {
         this.copies = copies;
         this.id = id;
         this.name = name;
-        this.folder = folder;
+        this.target = target;
         this.listener = listener;
         this.progress = progress;
     }
 
     /** Takes over the files of an earlier backup, and returns the partition's end offset. */
-    long begin(Linker linker) throws Exception {
+    long begin() throws Exception {
         first = Workers.await(copies.firstOffset(id));
         long end = Workers.await(copies.endOffset(id));
-        files.addAll(linker.from(first));
-        unlinkDiverged(end);
+        files.addAll(target.reuse(first));
+        removeDiverged(end);
         next = files.isEmpty() ? first : files.get(files.size() - 1).end();
         return end;
     }
@@ -106,13 +97,13 @@ final class PartitionCopy {
      * exist if a recovery from a lost majority has truncated the log. A batch includes its offset and leader epoch, so
      * if one batch matches, all earlier ones do (Raft §5.3), and the search stops there.
      */
-    private void unlinkDiverged(long end) throws Exception {
+    private void removeDiverged(long end) throws Exception {
         while (!files.isEmpty()) {
             RecordFile last = files.get(files.size() - 1);
             if (last.end() <= end && matchesPartition(last)) {
                 return;
             }
-            Files.delete(BackupFolder.child(folder, last.name()));
+            target.remove(last.first());
             files.remove(last);
         }
     }
@@ -121,7 +112,7 @@ final class PartitionCopy {
         try {
             Iterator<RecordBatch> batches = RecordBatches.in(Workers.await(copies.read(id, file.end() - 1)))
                     .iterator();
-            return batches.hasNext() && file.endsWith(folder, batches.next());
+            return batches.hasNext() && file.endsWith(target, batches.next());
         } catch (RaftlogException e) {
             if (e.code() != ErrorCode.OFFSET_OUT_OF_RANGE) {
                 throw e;
@@ -179,10 +170,10 @@ final class PartitionCopy {
     }
 
     private RecordFileWriter fileFor(RecordBatch batch) throws IOException {
-        if (writer != null && writer.bytes() + batch.sizeInBytes() > MAX_FILE_BYTES) {
+        if (writer != null && writer.bytes() + batch.sizeInBytes() > target.maxFileBytes()) {
             finishFile();
         }
-        RecordFileWriter file = writer == null ? new RecordFileWriter(folder, batch.baseOffset()) : writer;
+        RecordFileWriter file = writer == null ? new RecordFileWriter(target, batch.baseOffset()) : writer;
         writer = file;
         return file;
     }

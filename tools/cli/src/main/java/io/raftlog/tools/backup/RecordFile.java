@@ -1,22 +1,22 @@
 package io.raftlog.tools.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.output.CommandFailure;
 import java.io.BufferedInputStream;
+import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file with record batches of one partition, in the format of Kafka's segments.
@@ -27,8 +27,16 @@ import java.util.zip.CRC32C;
  * @param end the offset after the last batch
  * @param newest the largest timestamp in the file
  * @param crc32c the checksum of the whole file
+ * @param origin in a bucket, the name of the backup that has uploaded the file; empty in a folder
  */
-public record RecordFile(long first, long end, long records, long bytes, long newest, long crc32c) {
+public record RecordFile(
+        long first,
+        long end,
+        long records,
+        long bytes,
+        long newest,
+        long crc32c,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> origin) {
     /** The size of a batch's base offset and length fields, which are not counted in the batch's length. */
     private static final int LOG_OVERHEAD = Long.BYTES + Integer.BYTES;
 
@@ -47,34 +55,43 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
         return nameOf(first);
     }
 
+    RecordFile withOrigin(String backup) {
+        return new RecordFile(first, end, records, bytes, newest, crc32c, Optional.of(backup));
+    }
+
     /** Returns whether the last bytes of the file are exactly this batch. */
-    boolean endsWith(Path folder, RecordBatch batch) throws IOException {
-        try (InputStream in = Files.newInputStream(BackupFolder.child(folder, name()))) {
-            long position = bytes - batch.sizeInBytes();
-            return position >= 0
-                    && in.skip(position) == position
-                    && ByteBuffer.wrap(in.readNBytes(batch.sizeInBytes())).equals(batch.buffer());
+    boolean endsWith(PartitionFiles files, RecordBatch batch) throws IOException {
+        if (bytes < batch.sizeInBytes()) {
+            return false;
+        }
+        try (InputStream in = files.open(this, bytes - batch.sizeInBytes())) {
+            return ByteBuffer.wrap(in.readNBytes(batch.sizeInBytes())).equals(batch.buffer());
         }
     }
 
     /** Passes each batch to the sink; see {@link Reader#read}. */
-    void read(Path folder, Sink sink) throws Exception {
-        for (Reader reader = new Reader(folder); !reader.isAtEnd(); ) {
-            for (RecordBatch batch : reader.read(BUFFER_BYTES)) {
-                sink.accept(batch);
+    void read(PartitionFiles files, Sink sink) throws Exception {
+        try (Reader reader = new Reader(files)) {
+            while (!reader.isAtEnd()) {
+                for (RecordBatch batch : reader.read(BUFFER_BYTES)) {
+                    sink.accept(batch);
+                }
             }
         }
     }
 
-    /** Reads the file from its beginning. It keeps no file open, because a restore has one for each partition. */
-    final class Reader {
-        private final Path file;
+    /** Reads the file from its beginning. It cannot be used after a failure. */
+    final class Reader implements Closeable {
+        private final PartitionFiles files;
+        private final String file;
         private final CRC32C crc = new CRC32C();
+        private @Nullable DataInputStream stream;
         private long position;
         private long next = first;
 
-        Reader(Path folder) {
-            this.file = BackupFolder.child(folder, name());
+        Reader(PartitionFiles files) {
+            this.files = files;
+            this.file = files.locationOf(RecordFile.this);
         }
 
         boolean isAtEnd() {
@@ -83,14 +100,15 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
 
         /** Returns the next batches, of about this size. The checksum of the whole file is verified with the last ones. */
         List<RecordBatch> read(int maxBytes) throws IOException {
+            if (stream == null) {
+                stream = new DataInputStream(new BufferedInputStream(files.open(RecordFile.this, position), 64 << 10));
+            }
             List<RecordBatch> batches = new ArrayList<>();
-            try (FileChannel channel = FileChannel.open(file)) {
-                var in = new DataInputStream(
-                        new BufferedInputStream(Channels.newInputStream(channel.position(position)), 64 << 10));
+            try {
                 for (long limit = Math.min(bytes, position + maxBytes); position < limit; ) {
-                    batches.add(readBatch(in));
+                    batches.add(readBatch(stream));
                 }
-                if (isAtEnd() && (in.read() >= 0 || next != end || crc.getValue() != crc32c)) {
+                if (isAtEnd() && (stream.read() >= 0 || next != end || crc.getValue() != crc32c)) {
                     throw damaged(file, "its checksum does not match");
                 }
                 return batches;
@@ -98,6 +116,14 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
                 throw damaged(file, "it is truncated");
             } catch (CorruptBatchException e) {
                 throw damaged(file, String.valueOf(e.getMessage()));
+            }
+        }
+
+        /** Releases the file or the connection. A later read opens it again, and continues. */
+        @Override
+        public void close() throws IOException {
+            try (InputStream open = stream) {
+                stream = null;
             }
         }
 
@@ -120,7 +146,10 @@ public record RecordFile(long first, long end, long records, long bytes, long ne
         }
     }
 
-    private static CommandFailure damaged(Path file, String reason) {
-        return CommandFailure.failed(file + " is damaged: " + reason, "use another backup");
+    private static CommandFailure damaged(String file, String reason) {
+        return CommandFailure.failed(
+                file + " is damaged: " + reason,
+                "use another backup",
+                "later backups share this file: delete it, and the next one copies its records again");
     }
 }

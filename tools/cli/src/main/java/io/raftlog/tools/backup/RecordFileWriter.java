@@ -1,15 +1,12 @@
 package io.raftlog.tools.backup;
 
-import io.raftlog.common.OwnerOnly;
 import io.raftlog.record.RecordBatch;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
@@ -20,7 +17,7 @@ import java.util.zip.CheckedOutputStream;
  */
 final class RecordFileWriter implements AutoCloseable {
     private final long first;
-    private final Path path;
+    private final NewBackup.PartitionWriter target;
     private final FileChannel file;
     private final CRC32C crc = new CRC32C();
     private final OutputStream out;
@@ -34,13 +31,11 @@ final class RecordFileWriter implements AutoCloseable {
      *
      * @param first the base offset of the first batch that will be written
      */
-    RecordFileWriter(Path folder, long first) throws IOException {
+    RecordFileWriter(NewBackup.PartitionWriter target, long first) throws IOException {
         this.first = first;
         this.end = first;
-        this.path = folder.resolve(RecordFile.nameOf(first));
-        // Fail if the file exists. An existing file would be a hard link to a file of an earlier backup, so writing to
-        // it would damage that backup.
-        this.file = OwnerOnly.open(path, StandardOpenOption.CREATE_NEW);
+        this.target = target;
+        this.file = target.create(first);
         this.out = new CheckedOutputStream(new BufferedOutputStream(Channels.newOutputStream(file), 1 << 20), crc);
     }
 
@@ -58,17 +53,17 @@ final class RecordFileWriter implements AutoCloseable {
         newest = Math.max(newest, batch.maxTimestamp());
     }
 
-    /** Flushes and syncs the file, and returns its description. */
+    /** Makes the file durable, and returns its description. */
     RecordFile finish() throws IOException {
         out.flush();
-        file.force(true);
-        return new RecordFile(first, end, records, bytes, newest, crc.getValue());
+        return target.persist(
+                new RecordFile(first, end, records, bytes, newest, crc.getValue(), Optional.empty()), file);
     }
 
     /** Closes and deletes an unfinished file, which may have filled the disk. */
     void discard() throws IOException {
         close();
-        Files.delete(path);
+        target.remove(first);
     }
 
     @Override

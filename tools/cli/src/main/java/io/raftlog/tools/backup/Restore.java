@@ -11,7 +11,6 @@ import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Group;
-import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import io.raftlog.tools.mirror.AccessCopy;
 import io.raftlog.tools.mirror.Mirror;
@@ -21,9 +20,6 @@ import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.TopicPlan;
 import io.raftlog.tools.mirror.TopicSelection;
 import io.raftlog.tools.mirror.Workers;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
@@ -35,7 +31,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Restores a backup: a {@link Mirror} from its folder, followed by a promotion. So a topic refuses producers until it is
+ * Restores a backup: a {@link Mirror} from its files, followed by a promotion. So a topic refuses producers until it is
  * complete. If the cluster refuses a topic, partition or group, the rest is still restored.
  *
  * <p>Confined to one thread.
@@ -75,31 +71,27 @@ public final class Restore {
     private static final String RENAME = "--rename OLD=NEW gives a topic another name";
 
     private final RaftlogClient client;
-    private final Path backup;
+    private final StoredBackup backup;
     private final Manifest manifest;
     private final Options options;
     private Refusals refusals = new Refusals();
 
-    /**
-     * Reads the manifest of the backup to restore.
-     *
-     * @param folder a backup, or a folder of backups, of which the newest is used
-     */
-    public Restore(RaftlogClient client, Path folder, Options options) throws IOException {
+    /** Throws if the options name a topic that the backup lacks. */
+    public Restore(RaftlogClient client, StoredBackup whole, Options options) {
         this.client = client;
-        this.backup = BackupFolder.find(folder);
         this.options = options;
-        Manifest all = Manifest.read(backup);
+        Manifest all = whole.manifest();
         Set<String> missing = new HashSet<>(options.topics());
         missing.addAll(options.renames().keySet());
         all.topics().forEach(topic -> missing.remove(topic.name()));
         if (!missing.isEmpty()) {
             throw CommandFailure.of(
                     ErrorCode.UNKNOWN_TOPIC,
-                    "the backup " + backup + " has no topic " + String.join(", ", missing),
+                    "the backup " + whole.location() + " has no topic " + String.join(", ", missing),
                     "it has: " + all.topics().stream().map(Topic::name).collect(Collectors.joining(", ")));
         }
-        this.manifest = options.topics().isEmpty() ? all : all.only(options.topics());
+        this.backup = options.topics().isEmpty() ? whole : whole.only(options.topics());
+        this.manifest = backup.manifest();
         Set<String> names = new HashSet<>();
         for (Topic topic : manifest.topics()) {
             if (!names.add(nameOf(topic))) {
@@ -113,12 +105,9 @@ public final class Restore {
         return options.renames().getOrDefault(topic.name(), topic.name());
     }
 
-    public Path backup() {
+    /** The part of the backup that is restored. */
+    public StoredBackup backup() {
         return backup;
-    }
-
-    public Manifest manifest() {
-        return manifest;
     }
 
     /**
@@ -128,7 +117,7 @@ public final class Restore {
      * @param warnings gets the settings that are left out
      */
     public List<Planned> plan(Consumer<String> warnings) throws Exception {
-        requireFiles();
+        backup.requireFiles();
         ClusterDescription cluster = Workers.await(client.admin().describeCluster());
         requireNewestLevel(cluster);
         requireNoMembers();
@@ -154,7 +143,7 @@ public final class Restore {
         int nodes = Workers.await(client.admin().describeCluster()).nodes().size();
         return new Mirror(
                 client,
-                new FolderSource(backup, manifest, nodes),
+                new BackupSource(backup, nodes),
                 new Mirror.Options(
                         TopicSelection.ALL,
                         options.renames(),
@@ -210,23 +199,6 @@ public final class Restore {
                 "restore to a new cluster, choose other topics with --topic, or another name with --rename",
                 "or delete this one first:  " + ShellCommand.of("topic delete", name),
                 "if a restore was interrupted, --continue completes it");
-    }
-
-    private void requireFiles() throws IOException {
-        for (Topic topic : manifest.topics()) {
-            for (Partition partition : topic.partitions()) {
-                for (RecordFile file : partition.files()) {
-                    Path path = BackupFolder.child(
-                            BackupFolder.of(backup, topic.name(), partition.partition()), file.name());
-                    long size = Files.exists(path) ? Files.size(path) : -1;
-                    if (size != file.bytes()) {
-                        throw CommandFailure.failed(
-                                path + (size < 0 ? " is missing" : " has " + size + " bytes, not " + file.bytes()),
-                                "use another backup");
-                    }
-                }
-            }
-        }
     }
 
     private static void requireNewestLevel(ClusterDescription cluster) {

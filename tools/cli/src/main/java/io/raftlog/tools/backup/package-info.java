@@ -1,4 +1,4 @@
-/** Backs up a cluster to files and restores it from them. */
+/** Backs up a cluster to a folder or a bucket, and restores it from there. */
 @NullMarked
 package io.raftlog.tools.backup;
 

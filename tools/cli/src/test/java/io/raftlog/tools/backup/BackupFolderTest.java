@@ -3,6 +3,7 @@ package io.raftlog.tools.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftlog.common.FileTree;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import java.io.IOException;
@@ -10,9 +11,11 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests which files a backup links from earlier backups, and which files of the earlier backups remain. */
 class BackupFolderTest {
     private static final Instant NOON = Instant.parse("2026-01-31T12:00:00Z");
+    private static final Instant LATER = NOON.plusSeconds(60);
     private static final UUID ID = UUID.randomUUID();
     private static final RecordFile FIRST = file(0, 100, 20 << 20);
     private static final RecordFile SECOND = file(100, 200, 20 << 20);
@@ -63,33 +67,23 @@ class BackupFolderTest {
     @Test
     void anInterruptedBackupIsResumedAndThenDeleted() throws IOException {
         complete(NOON, topic(ID, false, FIRST));
-        Path interrupted;
-        try (BackupFolder backups = BackupFolder.open(folder)) {
-            interrupted = backups.begin(NOON.plusSeconds(1));
-            write(interrupted, topic(ID, false, FIRST, SECOND));
-        }
-        assertThat(BackupFolder.find(folder)).hasFileName("2026-01-31T12-00-00.000Z");
+        Path interrupted = interrupt(NOON.plusSeconds(1), topic(ID, false, FIRST, SECOND));
+        assertThat(Path.of(store().find().location())).hasFileName("2026-01-31T12-00-00.000Z");
 
         assertThat(linked(topic(ID, false), 0)).containsExactly(FIRST, SECOND);
 
         complete(NOON.plusSeconds(2), topic(ID, false, FIRST));
         assertThat(interrupted).doesNotExist();
-        assertThat(BackupFolder.find(folder)).hasFileName("2026-01-31T12-00-02.000Z");
+        assertThat(Path.of(store().find().location())).hasFileName("2026-01-31T12-00-02.000Z");
     }
 
     @Test
     void unfinishedFilesOfAnInterruptedBackupAreDeleted() throws IOException {
-        Path killed;
-        Path killedAtOnce;
-        Path unfinished;
-        try (BackupFolder backups = BackupFolder.open(folder)) {
-            killed = backups.begin(NOON);
-            write(killed, topic(ID, false, FIRST));
-            unfinished = BackupFolder.of(killed, "orders", 0).resolve(SECOND.name());
-            Files.writeString(unfinished, "rec");
-            killedAtOnce = backups.begin(NOON.plusSeconds(1));
-            Files.createDirectories(BackupFolder.of(killedAtOnce, "orders", 0));
-        }
+        Path killed = interrupt(NOON, topic(ID, false, FIRST));
+        Path unfinished = BackupFolder.of(killed, "orders", 0).resolve(SECOND.name());
+        Path killedAtOnce = incomplete(NOON.plusSeconds(1));
+        Files.writeString(unfinished, "rec");
+        Files.createDirectories(BackupFolder.of(killedAtOnce, "orders", 0));
 
         assertThat(linked(topic(ID, false), 0)).containsExactly(FIRST);
 
@@ -102,7 +96,7 @@ class BackupFolderTest {
     void theUsersOwnFilesStay() throws IOException {
         Path own = Files.writeString(Files.createDirectories(folder).resolve("film.incomplete"), "half of it");
 
-        BackupFolder.open(folder).close();
+        store().begin(LATER, Set.of()).close();
 
         assertThat(own).hasContent("half of it");
     }
@@ -121,13 +115,14 @@ class BackupFolderTest {
         Path backup = complete(NOON, topic(ID, false, FIRST));
         var forged =
                 new Topic(name, ID, 3, false, Map.of(), topic(ID, false, FIRST).partitions());
-        BackupFolder.write(
-                backup,
-                new Manifest(Manifest.FORMAT, "c", NOON, List.of(forged), List.of(), Map.of(), Optional.empty()));
+        Files.writeString(backup.resolve("backup.json"), manifest(NOON, forged).json());
 
         assertThatThrownBy(() -> BackupFolder.of(backup, name)).hasMessageContaining("is not a valid name");
-        assertThatThrownBy(() -> BackupFolder.create(backup, name, 0)).hasMessageContaining("is not a valid name");
-        assertThatThrownBy(() -> Backup.verify(folder)).hasMessageContaining("is not a valid name");
+        try (NewBackup next = store().begin(LATER, Set.of())) {
+            assertThatThrownBy(() -> next.writer(forged, 0)).hasMessageContaining("is not a valid name");
+        }
+        assertThatThrownBy(() -> Backup.verify(store().find(), bytes -> {}))
+                .hasMessageContaining("is not a valid name");
     }
 
     @ParameterizedTest
@@ -143,18 +138,14 @@ class BackupFolderTest {
         Path link = complete(NOON, topic(ID, false, FIRST)).resolve(part);
         Files.createSymbolicLink(link, Files.move(link, directory.resolve("outside")));
 
-        assertThatThrownBy(() -> Backup.verify(folder)).hasMessageContaining("is a symbolic link");
+        assertThatThrownBy(() -> Backup.verify(store().find(), bytes -> {})).hasMessageContaining("is a symbolic link");
         assertThat(linked(topic(ID, false), 0)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "topics", "topics/orders", "topics/orders/0"})
     void nothingIsDeletedThroughASymbolicLink(String part) throws IOException {
-        Path interrupted;
-        try (BackupFolder backups = BackupFolder.open(folder)) {
-            interrupted = backups.begin(NOON);
-            write(interrupted, topic(ID, false, FIRST));
-        }
+        Path interrupted = interrupt(NOON, topic(ID, false, FIRST));
         Path victim = Files.createFile(BackupFolder.of(interrupted, "orders", 0).resolve("victim"));
         Path link = interrupted.resolve(part);
         Path outside = Files.move(link, directory.resolve("outside"));
@@ -169,53 +160,107 @@ class BackupFolderTest {
     void aLinkedFileOfAnEarlierBackupIsNeverOverwritten() throws IOException {
         Path earlier = BackupFolder.of(complete(NOON, topic(ID, false, FIRST)), "orders", 0)
                 .resolve(FIRST.name());
-        Files.createLink(directory.resolve(FIRST.name()), earlier);
 
-        assertThatThrownBy(() -> new RecordFileWriter(directory, FIRST.first()).close())
-                .isInstanceOf(FileAlreadyExistsException.class);
+        try (NewBackup next = store().begin(LATER, Set.of())) {
+            NewBackup.PartitionWriter writer = next.writer(topic(ID, false), 0);
+            assertThat(writer.reuse(0)).containsExactly(FIRST);
+
+            assertThatThrownBy(() -> new RecordFileWriter(writer, FIRST.first()).close())
+                    .isInstanceOf(FileAlreadyExistsException.class);
+        }
         assertThat(earlier).hasContent("records");
     }
 
     @Test
     void onlyOneBackupAtATimeIsMade() throws IOException {
-        try (BackupFolder first = BackupFolder.open(folder)) {
+        try (NewBackup first = store().begin(NOON, Set.of())) {
             assertThat(first).isNotNull();
-            assertThatThrownBy(() -> BackupFolder.open(folder))
+            assertThatThrownBy(() -> store().begin(LATER, Set.of()))
                     .hasMessage("another backup to " + folder + " is running");
         }
-        BackupFolder.open(folder).close();
+        store().begin(LATER, Set.of()).close();
+    }
+
+    @Test
+    void pruningKeepsTheNewestBackupsAndRenamedOnes() throws IOException {
+        Path renamed = Files.move(complete(NOON, topic(ID, false)), folder.resolve("1-before-the-migration"));
+        Path old = complete(NOON.plusSeconds(1), topic(ID, false));
+        Path kept = complete(NOON.plusSeconds(2), topic(ID, false));
+        Path newest = complete(NOON.plusSeconds(3), topic(ID, false));
+
+        assertThat(store().delete(Backup.obsolete(store(), store().find(), 2, line -> {})))
+                .isEmpty();
+
+        assertThat(List.of(renamed, kept, newest)).allMatch(Files::isDirectory);
+        assertThat(old).doesNotExist();
+    }
+
+    @Test
+    void aReplacementOfTheClusterWithItsIdDisplacesNoBackupOfTheLostOne() throws IOException {
+        Path lost = complete(NOON, topic(ID, false));
+        complete(LATER, topic(UUID.randomUUID(), false));
+        List<String> warnings = new ArrayList<>();
+
+        assertThat(Backup.obsolete(store(), store().find(), 1, warnings::add)).isEmpty();
+        assertThat(warnings).singleElement().asString().startsWith("kept " + lost);
+    }
+
+    @Test
+    void aBackupThatLacksAFileDisplacesNoOther() throws IOException {
+        complete(NOON, topic(ID, false));
+        Files.delete(BackupFolder.of(complete(LATER, topic(ID, false, FIRST)), "orders", 0)
+                .resolve(FIRST.name()));
+
+        assertThatThrownBy(() -> Backup.obsolete(store(), store().find(), 1, line -> {}))
+                .hasMessageEndingWith("is missing");
+    }
+
+    private BackupFolder store() {
+        return new BackupFolder(folder);
+    }
+
+    private Path incomplete(Instant begun) {
+        return folder.resolve(BackupStore.nameOf(begun) + ".incomplete");
     }
 
     /** Returns the files that a new backup links, after checking that exactly these files were created. */
     private List<RecordFile> linked(Topic topic, long first) throws IOException {
-        Path into = Files.createTempDirectory(directory, "into");
-        try (BackupFolder backups = BackupFolder.open(folder)) {
-            List<RecordFile> files = backups.link(topic, 0, first, into);
-            try (Stream<Path> found = Files.list(into)) {
+        try (NewBackup backup = store().begin(LATER, Set.of())) {
+            List<RecordFile> files = backup.writer(topic, 0).reuse(first);
+            try (Stream<Path> found = Files.list(BackupFolder.of(incomplete(LATER), topic.name(), 0))) {
                 assertThat(found.map(each -> each.getFileName().toString()))
                         .containsExactlyInAnyOrderElementsOf(
                                 files.stream().map(RecordFile::name).toList());
             }
+            FileTree.delete(incomplete(LATER));
             return files;
         }
     }
 
     private Path complete(Instant at, Topic topic) throws IOException {
-        try (BackupFolder backups = BackupFolder.open(folder)) {
-            Path begun = backups.begin(at);
-            return backups.complete(begun, write(begun, topic));
+        try (NewBackup backup = store().begin(at, Set.of())) {
+            return Path.of(backup.complete(write(at, topic)).location());
         }
     }
 
-    private static Manifest write(Path backup, Topic topic) throws IOException {
-        Path partition = Files.createDirectories(BackupFolder.of(backup, topic.name(), 0));
+    private Path interrupt(Instant at, Topic topic) throws IOException {
+        try (NewBackup backup = store().begin(at, Set.of())) {
+            backup.checkpoint(write(at, topic));
+            return incomplete(at);
+        }
+    }
+
+    private Manifest write(Instant begun, Topic topic) throws IOException {
+        Path partition = Files.createDirectories(BackupFolder.of(incomplete(begun), topic.name(), 0));
         for (RecordFile file : topic.files().toList()) {
             Files.writeString(partition.resolve(file.name()), "records");
         }
-        Manifest manifest =
-                new Manifest(Manifest.FORMAT, "c", NOON, List.of(topic), List.of(), Map.of(), Optional.empty());
-        BackupFolder.write(backup, manifest);
-        return manifest;
+        return manifest(begun, topic);
+    }
+
+    private static Manifest manifest(Instant begun, Topic topic) {
+        return new Manifest(
+                Manifest.FORMAT, "c", begun, List.of(topic), List.of(), Map.of(), Optional.empty(), Set.of());
     }
 
     private static Topic topic(UUID id, boolean compacted, RecordFile... files) {
@@ -224,6 +269,6 @@ class BackupFolderTest {
     }
 
     private static RecordFile file(long first, long end, long bytes) {
-        return new RecordFile(first, end, end - first, bytes, 0, 0);
+        return new RecordFile(first, end, end - first, bytes, 0, 0, Optional.empty());
     }
 }

@@ -8,18 +8,23 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
+import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,8 +41,25 @@ class PartitionCopyTest implements Backup.Listener {
     private Runnable afterEachRead = () -> {};
     private long end;
 
+    @SuppressWarnings("NullAway.Init")
+    private NewBackup backup;
+
+    @SuppressWarnings("NullAway.Init")
+    private NewBackup.PartitionWriter writer;
+
     /** The offset from which batches have the leader epoch of a recovery. */
     private long recoveredAt = Long.MAX_VALUE;
+
+    @BeforeEach
+    void begin() throws IOException {
+        backup = new BackupFolder(folder).begin(Instant.EPOCH, Set.of());
+        writer = backup.writer(new Manifest.Topic("t", UUID.randomUUID(), 1, false, Map.of(), List.of()), 0);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        backup.close();
+    }
 
     @Test
     void aCopyTellsThatARecordMayHaveBeenReplacedAndContinuesToALaterEnd() throws Exception {
@@ -47,10 +69,9 @@ class PartitionCopyTest implements Backup.Listener {
                 write(2);
             }
         };
-        PartitionCopy copy = newCopy(partition -> {});
+        PartitionCopy copy = newCopy(List.of(), partition -> {});
 
-        assertThat(copy.copyTo(new Copies.End(copy.begin(first -> List.of()), Map.of())))
-                .isTrue();
+        assertThat(copy.copyTo(new Copies.End(copy.begin(), Map.of()))).isTrue();
         assertThat(keysRead).containsExactly(0, 1, 3, 4);
 
         assertThat(copy.copyTo(new Copies.End(end, Map.of()))).isFalse();
@@ -75,23 +96,31 @@ class PartitionCopyTest implements Backup.Listener {
 
         List<ByteBuffer> batches = new ArrayList<>();
         for (RecordFile file : copied.files()) {
-            file.read(folder, batch -> batches.add(batch.buffer()));
+            file.read(writer, batch -> batches.add(batch.buffer()));
         }
         assertThat(batches)
                 .isEqualTo(LongStream.range(0, newEnd).mapToObj(this::read).toList());
         assertThat(copied.end()).isEqualTo(newEnd);
         assertThat(copied.files()).containsAll(earlier.subList(0, reusedFiles));
-        assertThat(folder.toFile().list()).hasSameSizeAs(copied.files());
+        assertThat(folder.resolve(BackupStore.nameOf(Instant.EPOCH) + ".incomplete/topics/t/0")
+                        .toFile()
+                        .list())
+                .hasSameSizeAs(copied.files());
     }
 
     private Manifest.Partition copy(List<RecordFile> linked) throws Exception {
         List<Manifest.Partition> progress = new ArrayList<>();
-        PartitionCopy copy = newCopy(progress::add);
-        copy.copyTo(new Copies.End(copy.begin(first -> linked), Map.of()));
+        PartitionCopy copy = newCopy(linked, progress::add);
+        copy.copyTo(new Copies.End(copy.begin(), Map.of()));
         return progress.get(progress.size() - 1);
     }
 
-    private PartitionCopy newCopy(PartitionCopy.Progress progress) {
+    private PartitionCopy newCopy(List<RecordFile> linked, PartitionCopy.Progress progress) {
+        var reusing = (NewBackup.PartitionWriter) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {NewBackup.PartitionWriter.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("reuse") ? linked : method.invoke(writer, arguments));
         Copies cluster = (Copies) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {Copies.class},
@@ -102,7 +131,7 @@ class PartitionCopyTest implements Backup.Listener {
                     default -> throw new UnsupportedOperationException(method.getName());
                 });
         PartitionId id = new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0);
-        return new PartitionCopy(cluster, id, "t/0", folder, this, progress);
+        return new PartitionCopy(cluster, id, "t/0", reusing, this, progress);
     }
 
     private void write(int key) {

@@ -12,6 +12,7 @@ import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.admin.output.Json;
 import io.raftlog.tools.backup.Backup;
+import io.raftlog.tools.backup.BackupFolder;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -387,7 +388,8 @@ class BackupCommandsTest {
             public void warn(String line) {}
         };
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
-            assertThatThrownBy(() -> Backup.of(client, folder.resolve("full"), Set.of("large"), true, full))
+            assertThatThrownBy(() ->
+                            Backup.of(client, new BackupFolder(folder.resolve("full")), Set.of("large"), true, full))
                     .hasMessageContaining("No space left");
         }
         assertThat(files("full", "00000000000000000000.log")).isEmpty();
@@ -424,7 +426,8 @@ class BackupCommandsTest {
                 var admin = returning(io.raftlog.client.admin.Admin.class, client.admin(), "copies", copies);
                 RaftlogClient deceived = returning(RaftlogClient.class, client, "admin", admin);
 
-                assertThatThrownBy(() -> Backup.of(deceived, folder.resolve("deceived"), Set.of(), true, silent))
+                assertThatThrownBy(() -> Backup.of(
+                                deceived, new BackupFolder(folder.resolve("deceived")), Set.of(), true, silent))
                         .hasMessageContaining("is not a valid name");
             }
         }

@@ -27,6 +27,7 @@ import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.admin.records.RecordLine;
 import io.raftlog.tools.admin.topic.MirrorStatus;
 import io.raftlog.tools.backup.Backup;
+import io.raftlog.tools.backup.BackupFolder;
 import io.raftlog.tools.backup.Restore;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.kafka.KafkaSource;
@@ -500,15 +501,21 @@ class StandbyTest {
                 .asString()
                 .contains("3 finished ones");
 
-        Backup.of(east.client(), folder.resolve("backups"), Set.of("q-jobs"), false, new Backup.Listener() {
-            @Override
-            public void onRead(int bytes) {}
+        Backup.of(
+                east.client(),
+                new BackupFolder(folder.resolve("backups")),
+                Set.of("q-jobs"),
+                false,
+                new Backup.Listener() {
+                    @Override
+                    public void onRead(int bytes) {}
 
-            @Override
-            public void warn(String line) {}
-        });
+                    @Override
+                    public void warn(String line) {}
+                });
         west.client().admin().deleteTopic("q-jobs").join();
-        new Restore(west.client(), folder.resolve("backups"), Restore.Options.DEFAULT).apply(line -> {});
+        new Restore(west.client(), new BackupFolder(folder.resolve("backups")).find(), Restore.Options.DEFAULT)
+                .apply(line -> {});
         assertThat(jobsOf(west)).isEqualTo(jobs);
     }
 

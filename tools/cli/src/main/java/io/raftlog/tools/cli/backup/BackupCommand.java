@@ -4,35 +4,41 @@ import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.admin.Pacer;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
+import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.backup.Backup;
+import io.raftlog.tools.backup.BackupStore;
+import io.raftlog.tools.backup.Manifest;
+import io.raftlog.tools.backup.StoredBackup;
 import io.raftlog.tools.cli.command.Progress;
 import io.raftlog.tools.cli.command.Size;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.command.Topics;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
         name = "backup",
         description =
-                "Copy topics, the offsets of groups, users, ACLs and quotas to files, while the cluster is in use.",
+                "Copy topics, the offsets of groups, users, ACLs and quotas to a folder or a bucket, while the cluster is in use.",
         footer = {
             "",
-            "A backup is of one moment after its start, and splits no transaction. Each backup is a self-contained folder",
-            "in DIR, so old backups can be deleted with rm -r. Files that the previous backup already has are hard-linked,",
-            "so they are not read again and take no additional space.",
+            "LOCATION is a folder, or s3://BUCKET/PREFIX. A backup is of one moment after its start, and splits no transaction.",
+            "Files that the previous backup already has are shared, so they are not read again and take no additional space.",
             "",
-            "Restore the newest backup:  raftlog restore DIR"
+            "Restore the newest backup:  raftlog restore LOCATION"
         })
 public final class BackupCommand extends Subcommand {
     private static final String PARTIAL = "to leave out the topics and groups that you may not describe:  --partial";
@@ -40,20 +46,32 @@ public final class BackupCommand extends Subcommand {
     @ArgGroup(multiplicity = "1")
     Action action = new Action();
 
-    /** The user must give exactly one of these two options. */
+    /** The user must give exactly one of these options. */
     static final class Action {
-        @Option(names = "--to", required = true, paramLabel = "DIR", description = "Make a backup in this folder.")
+        @Option(names = "--to", required = true, paramLabel = "LOCATION", description = "Make a backup there.")
         @Nullable
-        Path to;
+        String to;
 
         @Option(
                 names = "--verify",
                 required = true,
-                paramLabel = "DIR",
-                description = "Read the newest backup in this folder, and check every byte.")
+                paramLabel = "LOCATION",
+                description = "Read this backup, or the newest one there, and check every byte.")
         @Nullable
-        Path verify;
+        String verify;
+
+        @Option(names = "--list", required = true, paramLabel = "LOCATION", description = "List the backups there.")
+        @Nullable
+        String list;
     }
+
+    @Option(
+            names = "--keep",
+            paramLabel = "COUNT",
+            description =
+                    "After the backup, delete all but the newest COUNT of this cluster with the same --topic. Default: keep all.")
+    @Nullable
+    Integer keep;
 
     @Option(
             names = {"-t", "--topic"},
@@ -78,25 +96,76 @@ public final class BackupCommand extends Subcommand {
     @Nullable
     Size rate;
 
+    @Mixin
+    BucketOptions bucket = new BucketOptions();
+
     @Override
     protected ExitCode run() throws Exception {
-        if (action.verify != null) {
-            Backup.Result checked = Backup.verify(stdio().directory().resolve(action.verify));
-            output().print(
-                            BackupView.of(checked.folder(), checked.manifest()),
-                            view -> List.of("valid   " + view.summary(), "  " + view.folder()));
-        } else if (action.to != null) {
-            Backup.Result done = backUp(stdio().directory().resolve(action.to));
-            output().print(
-                            BackupView.of(done.folder(), done.manifest()),
-                            view -> List.of("backed up   " + view.summary(), "  " + view.folder()));
+        if (keep != null && (action.to == null || keep < 1)) {
+            throw CommandFailure.usage("--keep takes a count of at least 1, and needs --to");
+        }
+        if (keep != null && partial) {
+            throw CommandFailure.usage(
+                    "--keep does not go with --partial: a backup that lacks hidden topics would displace those that have them");
+        }
+        if (action.to != null) {
+            try (BackupStore store = bucket.open(action.to, stdio())) {
+                StoredBackup backup = backUp(store);
+                print("backed up", backup);
+                if (keep != null) {
+                    prune(store, Backup.obsolete(store, backup, keep, this::say));
+                }
+            }
+        } else if (action.verify != null) {
+            try (BackupStore store = bucket.open(action.verify, stdio())) {
+                verify(store.find());
+            }
+        } else if (action.list != null) {
+            try (BackupStore store = bucket.open(action.list, stdio())) {
+                printList(
+                        store.list().stream().map(BackupView::of).toList(),
+                        BackupCommand::table,
+                        "there is no backup; make one:  raftlog backup --to " + store);
+            }
         }
         return ExitCode.OK;
     }
 
-    private Backup.Result backUp(Path folder) throws Exception {
-        Thread onInterrupt = new Thread(
-                () -> say("interrupted; the next backup to " + folder + " resumes from here"), "interrupted");
+    private void print(String outcome, StoredBackup backup) {
+        output().print(BackupView.of(backup), view -> List.of(outcome + "   " + view.summary(), "  " + view.folder()));
+    }
+
+    private static List<String> table(List<BackupView> backups) {
+        Table table = new Table("BACKUP", "CLUSTER", "TOPICS", "RECORDS", "SIZE");
+        backups.forEach(backup -> table.row(
+                backup.folder(),
+                backup.clusterId(),
+                backup.topics() + (backup.selected() ? " selected" : ""),
+                Units.count(backup.records()),
+                Units.bytes(backup.bytes())));
+        return table.lines();
+    }
+
+    private void verify(StoredBackup backup) throws Exception {
+        long bytes = backup.manifest().topics().stream()
+                .mapToLong(Manifest.Topic::bytes)
+                .sum();
+        AtomicLong read = new AtomicLong();
+        try (Progress progress = Progress.of(stdio(), "verify", "bytes", bytes)) {
+            Backup.verify(backup, batch -> progress.at(read.addAndGet(batch)));
+        }
+        print("valid", backup);
+    }
+
+    private void prune(BackupStore store, List<StoredBackup> obsolete) throws Exception {
+        Optional<String> deferred = store.delete(obsolete);
+        obsolete.forEach(backup -> say("deleted " + backup.location()));
+        deferred.ifPresent(reason -> say("unused files stay until a later backup with --keep: " + reason));
+    }
+
+    private StoredBackup backUp(BackupStore store) throws Exception {
+        Thread onInterrupt =
+                new Thread(() -> say("interrupted; the next backup to " + store + " resumes from here"), "interrupted");
         try (Progress progress = Progress.of(stdio(), "backup", "bytes", -1)) {
             requirePermissions();
             for (String topic : topics) {
@@ -104,12 +173,12 @@ public final class BackupCommand extends Subcommand {
             }
             Runtime.getRuntime().addShutdownHook(onInterrupt);
             try {
-                return Backup.of(client(), folder, Set.copyOf(topics), !withoutUsers, listener(progress));
+                return Backup.of(client(), store, Set.copyOf(topics), !withoutUsers, listener(progress));
             } finally {
                 Runtime.getRuntime().removeShutdownHook(onInterrupt);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot write the backup to " + folder, e);
+            throw new UncheckedIOException("cannot write the backup to " + store, e);
         }
     }
 

@@ -4,8 +4,8 @@ import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.backup.Manifest;
 import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.Topic;
+import io.raftlog.tools.backup.StoredBackup;
 import io.raftlog.tools.mirror.AccessCopy;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -13,14 +13,17 @@ import java.util.Optional;
 /**
  * The summary of a backup in the output of commands.
  *
- * @param folder the backup's folder
+ * @param folder the backup's folder, or its URL
  * @param begun the start time; every record acknowledged before it is in the backup
+ * @param selected whether the backup is only of topics that were named
  * @param groups the groups with offsets in the backup
  * @param users the users in the backup
  */
 record BackupView(
         String folder,
+        String clusterId,
         Instant begun,
+        boolean selected,
         int topics,
         int partitions,
         long records,
@@ -29,14 +32,17 @@ record BackupView(
         List<String> users,
         int acls,
         int quotas) {
-    static BackupView of(Path folder, Manifest manifest) {
-        return of(folder, manifest, manifest.access());
+    static BackupView of(StoredBackup backup) {
+        return of(backup, backup.manifest().access());
     }
 
-    static BackupView of(Path folder, Manifest manifest, Optional<AccessCopy> access) {
+    static BackupView of(StoredBackup backup, Optional<AccessCopy> access) {
+        Manifest manifest = backup.manifest();
         return new BackupView(
-                folder.toString(),
+                backup.location(),
+                manifest.clusterId(),
                 manifest.begun(),
+                !manifest.selection().isEmpty(),
                 manifest.topics().size(),
                 manifest.topics().stream()
                         .mapToInt(topic -> topic.partitions().size())

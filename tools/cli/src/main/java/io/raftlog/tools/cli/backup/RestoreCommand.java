@@ -6,18 +6,21 @@ import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Table;
+import io.raftlog.tools.backup.BackupStore;
+import io.raftlog.tools.backup.Manifest;
 import io.raftlog.tools.backup.Restore;
 import io.raftlog.tools.backup.Restore.Planned;
+import io.raftlog.tools.backup.StoredBackup;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Progress;
 import io.raftlog.tools.mirror.Mirror;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -79,8 +82,10 @@ public final class RestoreCommand extends ChangingSubcommand {
         }
     }
 
-    @Parameters(paramLabel = "DIR", description = "A backup, or a folder of backups, of which the newest is used.")
-    Path folder = Path.of("");
+    @Parameters(
+            paramLabel = "LOCATION",
+            description = "A backup, or a folder or s3://BUCKET/PREFIX with backups, of which the newest is used.")
+    String location = "";
 
     @Option(
             names = {"-t", "--topic"},
@@ -123,11 +128,28 @@ public final class RestoreCommand extends ChangingSubcommand {
     @Option(names = "--apply", description = "Restore the backup.")
     boolean apply;
 
+    @Mixin
+    BucketOptions bucket = new BucketOptions();
+
     @Override
     protected ExitCode run() throws Exception {
+        try (BackupStore store = bucket.open(location, stdio())) {
+            StoredBackup backup = store.find();
+            Manifest manifest = backup.manifest();
+            if (topics.isEmpty()
+                    && (manifest.topics().isEmpty() || !manifest.selection().isEmpty())) {
+                say("this backup " + (manifest.topics().isEmpty() ? "has no topics" : "is of selected topics only")
+                        + "; see the others:  raftlog backup --list " + store);
+            }
+            restore(backup);
+        }
+        return ExitCode.OK;
+    }
+
+    private void restore(StoredBackup backup) throws Exception {
         Restore restore = new Restore(
                 client(),
-                stdio().directory().resolve(folder),
+                backup,
                 new Restore.Options(
                         Set.copyOf(topics), replicas, configs, resume, renames, skipInvalidBatches, !withoutUsers));
         List<Planned> planned = restore.plan(this::say);
@@ -142,11 +164,10 @@ public final class RestoreCommand extends ChangingSubcommand {
         }
         RestoreView view = new RestoreView(
                 apply,
-                BackupView.of(restore.backup(), restore.manifest(), restore.access()),
+                BackupView.of(restore.backup(), restore.access()),
                 planned.stream().map(RestoreView.Topic::of).toList());
         output().print(view, it -> it.lines(command() + " --apply"));
         restore.requireNoRefusals();
-        return ExitCode.OK;
     }
 
     private void apply(Restore restore, List<Planned> planned) throws Exception {

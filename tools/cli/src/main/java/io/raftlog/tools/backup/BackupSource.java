@@ -9,16 +9,16 @@ import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Source;
 import io.raftlog.tools.mirror.Span;
 import io.raftlog.tools.mirror.TopicSelection;
+import java.io.Closeable;
 import java.io.IOException;
-import java.io.Reader;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,13 +35,20 @@ import java.util.stream.Collectors;
  *
  * @param maxReplicas the number of nodes of the target
  */
-record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements Source {
+record BackupSource(StoredBackup backup, int maxReplicas) implements Source {
     private static final int MAX_PARTITION_BYTES = 1 << 20;
+
+    /** A file stays open between reads, because opening it in a bucket takes a round trip. A restore may have thousands of partitions. */
+    private static final int MAX_OPEN_FILES = 64;
+
+    private Manifest manifest() {
+        return backup.manifest();
+    }
 
     /** Includes the backup's time, so that one backup cannot continue the restore of another. */
     @Override
     public String id() {
-        return "backup-" + manifest.clusterId() + "-" + manifest.begun().toEpochMilli();
+        return "backup-" + manifest().clusterId() + "-" + manifest().begun().toEpochMilli();
     }
 
     @Override
@@ -51,7 +58,7 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
 
     @Override
     public List<Topic> topics(TopicSelection selected, Refusals refusals) {
-        return manifest.topics().stream()
+        return manifest().topics().stream()
                 .map(topic -> new Topic(
                         topic.name(),
                         topic.id().toString(),
@@ -75,8 +82,8 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
     @Override
     public List<Group> groups(Refusals refusals) {
         Map<String, Map<TopicPartition, Offset>> offsets = new TreeMap<>();
-        manifest.groupConfigs().keySet().forEach(id -> offsets.put(id, new HashMap<>()));
-        for (Manifest.Group group : manifest.groups()) {
+        manifest().groupConfigs().keySet().forEach(id -> offsets.put(id, new HashMap<>()));
+        for (Manifest.Group group : manifest().groups()) {
             group.offsets()
                     .forEach(each -> offsets.computeIfAbsent(group.id(), id -> new HashMap<>())
                             .put(
@@ -89,7 +96,7 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
                                                     .map(ByteBuffer::wrap),
                                             -1)));
         }
-        Set<String> queues = manifest.groups().stream()
+        Set<String> queues = manifest().groups().stream()
                 .filter(Manifest.Group::queue)
                 .map(Manifest.Group::id)
                 .collect(Collectors.toSet());
@@ -97,7 +104,7 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
                 .map(group -> new Group(
                         group.getKey(),
                         group.getValue(),
-                        manifest.groupConfigs().getOrDefault(group.getKey(), Map.of()),
+                        manifest().groupConfigs().getOrDefault(group.getKey(), Map.of()),
                         false,
                         queues.contains(group.getKey())))
                 .toList();
@@ -105,7 +112,8 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
 
     private Map<TopicPartition, Manifest.Partition> partitions() {
         Map<TopicPartition, Manifest.Partition> all = new HashMap<>();
-        manifest.topics()
+        manifest()
+                .topics()
                 .forEach(topic -> topic.partitions()
                         .forEach(each -> all.put(new TopicPartition(topic.name(), each.partition()), each)));
         return all;
@@ -122,19 +130,19 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
 
     @Override
     public Fetcher fetcher() {
-        return new FileFetcher(backup, partitions());
+        return new FileFetcher();
     }
 
-    private static final class FileFetcher implements Fetcher {
-        private final Path backup;
-        private final Map<TopicPartition, Manifest.Partition> partitions;
+    private final class FileFetcher implements Fetcher {
+        private final Map<String, Manifest.Topic> topics =
+                manifest().topics().stream().collect(Collectors.toMap(Manifest.Topic::name, topic -> topic));
+        private final Map<TopicPartition, Manifest.Partition> partitions = partitions();
         private final Map<TopicPartition, Cursor> cursors = new HashMap<>();
-        private final Semaphore wakeups = new Semaphore(0);
 
-        FileFetcher(Path backup, Map<TopicPartition, Manifest.Partition> partitions) {
-            this.backup = backup;
-            this.partitions = partitions;
-        }
+        /** The cursors that may have an open file, the least recently used first. */
+        private final Set<Cursor> open = new LinkedHashSet<>();
+
+        private final Semaphore wakeups = new Semaphore(0);
 
         @Override
         public List<Result> poll(Map<TopicPartition, Long> offsets, int maxBytes, boolean moreSoon, Duration timeout)
@@ -152,18 +160,32 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
             return results;
         }
 
-        private Result read(TopicPartition name, Manifest.Partition partition, long offset) {
+        private synchronized Result read(TopicPartition name, Manifest.Partition partition, long offset) {
             try {
-                Cursor cursor = cursors.get(name);
+                // A cursor is put back only after a successful read, because a failed one has skipped batches.
+                Cursor cursor = cursors.remove(name);
                 if (cursor == null || cursor.next != offset) {
-                    cursor = new Cursor(BackupFolder.of(backup, name.topic(), name.partition()), partition, offset);
-                    cursors.put(name, cursor);
+                    Manifest.Topic topic = Objects.requireNonNull(topics.get(name.topic()));
+                    cursor = new Cursor(backup.files(topic, name.partition()), partition, offset);
                 }
-                return new Fetched(name, offset, cursor.read());
+                open.remove(cursor);
+                closeOldest(MAX_OPEN_FILES - 1);
+                open.add(cursor);
+                List<Span> spans = cursor.read();
+                cursors.put(name, cursor);
+                return new Fetched(name, offset, spans);
             } catch (IOException e) {
                 return new Unreadable(name, "its files cannot be read: " + e);
             } catch (CommandFailure damaged) {
                 return new Unreadable(name, damaged.getMessage() + "; " + String.join("; ", damaged.advice()));
+            }
+        }
+
+        private void closeOldest(int kept) {
+            while (open.size() > kept) {
+                Cursor oldest = open.iterator().next();
+                open.remove(oldest);
+                oldest.release();
             }
         }
 
@@ -173,7 +195,9 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
         }
 
         @Override
-        public void close() {}
+        public synchronized void close() {
+            closeOldest(0);
+        }
     }
 
     /** Reads the files of one partition in order. A file is always read from its beginning, for its checksum. */
@@ -182,12 +206,12 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
         private final Deque<RecordFile.Reader> files = new ArrayDeque<>();
         private long next;
 
-        Cursor(Path folder, Manifest.Partition partition, long offset) {
+        Cursor(PartitionFiles stored, Manifest.Partition partition, long offset) {
             this.partition = partition;
             this.next = offset;
             partition.files().stream()
                     .filter(file -> file.end() > offset)
-                    .forEach(file -> files.add(file.new Reader(folder)));
+                    .forEach(file -> files.add(file.new Reader(stored)));
         }
 
         /** Returns the next spans; none while it skips the batches before its offset. */
@@ -208,9 +232,19 @@ record FolderSource(Path backup, Manifest manifest, int maxReplicas) implements 
                 }
             }
             if (files.element().isAtEnd()) {
+                release();
                 files.remove();
             }
             return spans;
+        }
+
+        /** Closes the current file until the next read. */
+        void release() {
+            try (Closeable file = files.peek()) {
+                // Closing is all.
+            } catch (IOException harmless) {
+                // The file was only read.
+            }
         }
     }
 }

@@ -1,0 +1,17 @@
+package io.raftlog.tools.backup;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.OptionalLong;
+
+/** The record files of one partition in a backup. Thread-safe. */
+interface PartitionFiles {
+    /** The file's path or URL, for messages. */
+    String locationOf(RecordFile file);
+
+    /** The size of the stored file; empty if it is missing. */
+    OptionalLong bytesOf(RecordFile file) throws IOException;
+
+    /** Reads the file from a position on. The stream is empty if the file is shorter. */
+    InputStream open(RecordFile file, long position) throws IOException;
+}

@@ -1,0 +1,58 @@
+package io.raftlog.tools.backup;
+
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.backup.Manifest.Partition;
+import io.raftlog.tools.backup.Manifest.Topic;
+import java.io.IOException;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.BiFunction;
+
+/** A complete backup in a {@link BackupStore}. Immutable. Its files can be read until the store is closed. */
+public final class StoredBackup {
+    private final String location;
+    private final Manifest manifest;
+    private final BiFunction<Topic, Integer, PartitionFiles> files;
+
+    StoredBackup(String location, Manifest manifest, BiFunction<Topic, Integer, PartitionFiles> files) {
+        this.location = location;
+        this.manifest = manifest;
+        this.files = files;
+    }
+
+    /** The path or URL by which commands take this backup. */
+    public String location() {
+        return location;
+    }
+
+    public Manifest manifest() {
+        return manifest;
+    }
+
+    PartitionFiles files(Topic topic, int partition) {
+        return files.apply(topic, partition);
+    }
+
+    /** See {@link Manifest#only}. */
+    StoredBackup only(Set<String> topics) {
+        return new StoredBackup(location, manifest.only(topics), files);
+    }
+
+    /** Throws if a record file is missing or has another size. It reads no records. */
+    void requireFiles() throws IOException {
+        for (Topic topic : manifest.topics()) {
+            for (Partition partition : topic.partitions()) {
+                PartitionFiles stored = files(topic, partition.partition());
+                for (RecordFile file : partition.files()) {
+                    OptionalLong bytes = stored.bytesOf(file);
+                    if (!bytes.equals(OptionalLong.of(file.bytes()))) {
+                        String fault = bytes.isEmpty()
+                                ? " is missing"
+                                : " has " + bytes.getAsLong() + " bytes, not " + file.bytes();
+                        throw CommandFailure.failed(stored.locationOf(file) + fault, "use another backup");
+                    }
+                }
+            }
+        }
+    }
+}

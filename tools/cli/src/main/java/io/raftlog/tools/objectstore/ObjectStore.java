@@ -1,0 +1,40 @@
+package io.raftlog.tools.objectstore;
+
+import com.google.common.io.ByteSource;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
+import java.time.Instant;
+import java.util.NavigableMap;
+
+/**
+ * The objects below a prefix of a bucket. Keys are relative to that prefix. A write is atomic, and every later read or listing sees it.
+ *
+ * <p>Thread-safe. All methods block, and retry transient failures. After an exception, the outcome of a write or a deletion is unknown.
+ */
+public interface ObjectStore extends AutoCloseable {
+    /** @param modified by the clock of the store */
+    record Metadata(long bytes, Instant modified) {}
+
+    /** The address of an object, for messages. The empty key gives that of the prefix. */
+    String urlOf(String key);
+
+    /** Creates or replaces an object. The store checks the bytes against their checksum, so {@code content} is read several times. */
+    void put(String key, ByteSource content) throws IOException;
+
+    /**
+     * Reads an object from a position to its end. The stream never ends early: after a broken connection it continues, or throws.
+     *
+     * @throws NoSuchFileException if there is no such object
+     */
+    InputStream get(String key, long position) throws IOException;
+
+    /** Returns the objects whose keys begin with {@code prefix}. A long listing is not atomic: it proceeds in the order of the keys. */
+    NavigableMap<String, Metadata> list(String prefix) throws IOException;
+
+    /** Deletes an object, if it exists. */
+    void delete(String key) throws IOException;
+
+    @Override
+    void close();
+}
