@@ -79,6 +79,16 @@
                 </data>
                 <data>
                   <type>file</type>
+                  <src>${project.basedir}/src/systemd/raftlog-backup.service</src>
+                  <dst>/lib/systemd/system/raftlog-backup.service</dst>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>${project.basedir}/src/systemd/raftlog-backup.timer</src>
+                  <dst>/lib/systemd/system/raftlog-backup.timer</dst>
+                </data>
+                <data>
+                  <type>file</type>
                   <src>${project.basedir}/src/deb-files/default</src>
                   <dst>/etc/default/raftlog</dst>
                 </data>

@@ -88,6 +88,23 @@ podMonitor:
   # The labels by which Prometheus selects it.
   labels: {}
 
+# A CronJob that backs the cluster up to a bucket. See docs/how-to/backup.md.
+backup:
+  # Such as s3://archive/raftlog. Empty: no CronJob.
+  to: ""
+  schedule: "0 3 * * *"
+  # The number of backups to keep.
+  keep: 7
+  # An existing secret with variables, such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_ENDPOINT_URL.
+  secret: ""
+  # An existing account with a role for the bucket. Empty: that of the nodes.
+  serviceAccountName: ""
+  # Such as [--max-rate, 50MB].
+  extraArgs: []
+  resources:
+    requests: {cpu: 500m, memory: 2Gi}
+    limits: {memory: 2Gi}
+
 # The headless service.
 service:
   annotations: {}
@@ -130,7 +147,7 @@ priorityClassName: ""
 runtimeClassName: ""
 
 extraVolumes: []
-# The mounts of the node's container.
+# The mounts of the node's container, and of the backup's.
 extraVolumeMounts: []
 initContainers: []
 extraContainers: []

@@ -79,6 +79,14 @@ final class ChartPods {
         pods.put(id, new Pod(hosts, podman, pod, sources, folder));
     }
 
+    /** Starts the pod of a CronJob on the first machine. */
+    Pod startJob(JsonNode cronJob) throws IOException {
+        ObjectNode pod = cronJob.requiredAt("/spec/jobTemplate/spec/template").deepCopy();
+        pod.withObject("/metadata").put("name", "job").put("namespace", namespace());
+        pod.withObject("/spec").put("nodeName", machines.get(0));
+        return new Pod(hosts, podman, pod, sources, folder);
+    }
+
     /** Starts all pods, and waits until they are ready. */
     void startAll() throws IOException {
         for (int id = 1; id <= machines.size(); id++) {

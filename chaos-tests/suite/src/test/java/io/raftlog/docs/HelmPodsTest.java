@@ -22,12 +22,13 @@ class HelmPodsTest {
     private Path folder;
 
     @Test
-    void aDeletedPodServesUntilTheOthersAreReady() throws Exception {
+    void aDeletedPodServesUntilTheOthersAreReadyAndTheJobBacksThemUp() throws Exception {
         assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
         Chart chart = Chart.render(
                 Chart.SOURCE,
                 "events",
                 "--set=spread=hosts,podSecurityContext.runAsUser=1000680000,podSecurityContext.fsGroup=1000680000",
+                "--set=backup.to=s3://archive/raftlog,backup.secret=bucket",
                 // Platforms give their pods a proxy, which does not reach the nodes.
                 "--set=extraEnv[0].name=http_proxy,extraEnv[0].value=http://127.0.0.1:1");
         try (NetworkHosts hosts = NetworkHosts.on(folder, 3)) {
@@ -58,6 +59,10 @@ class HelmPodsTest {
             pods.pod(3).awaitEnd();
 
             assertThat(pods.pod(2).exec("raftlog consume orders -e")).isEqualTo("hello\n");
+
+            pods.createSecret("bucket", S3Servers.environment(S3Servers.startOn(hosts, "rl2", folder)));
+            assertThat(pods.startJob(chart.only("CronJob")).awaitEnd()).isZero();
+            assertThat(folder.resolve("s3/archive/raftlog/records")).isNotEmptyDirectory();
         }
     }
 }

@@ -77,6 +77,7 @@ class HelmValuesTest {
                 external: {type: LoadBalancer, host: "node-{id}.example.com"}
                 certManager: {issuerRef: {name: ca}}
                 podMonitor: {secret: metrics}
+                backup: {to: "s3://archive"}
                 """);
 
         assertThat(chart.objects()).allSatisfy(object -> {
@@ -87,6 +88,10 @@ class HelmValuesTest {
                 .containsAll(plain.podTemplate().at("/metadata/labels").properties())
                 .map(label -> label.getKey())
                 .contains("team", "tier");
+        assertThat(chart.only("CronJob")
+                        .requiredAt("/spec/jobTemplate/spec/template/metadata/labels/app.kubernetes.io~1name"))
+                .as("the selector of the nodes does not match a backup")
+                .isNotEqualTo(chart.podTemplate().requiredAt("/metadata/labels/app.kubernetes.io~1name"));
         for (String immutable : List.of("/spec/selector", "/spec/volumeClaimTemplates")) {
             assertThat(chart.only("StatefulSet").at(immutable))
                     .isEqualTo(plain.only("StatefulSet").requiredAt(immutable));

@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,7 +25,7 @@ class PackageTest {
     private Path folder;
 
     @Test
-    void bothUnitsAreInstalledUpgradedAndRemoved() throws Exception {
+    void allUnitsAreInstalledUpgradedAndRemoved() throws Exception {
         assumeTrue(NetworkHosts.unavailable().isEmpty(), () -> "no machines: " + NetworkHosts.unavailable());
         try (NetworkHosts hosts = NetworkHosts.on(folder, 2)) {
             SystemdHost east = startCluster(hosts, "rl1");
@@ -37,6 +39,8 @@ class PackageTest {
             startMirror(west, east.run("raftlog security ca cluster.pem"));
             awaitSync(west);
             assertThat(west.run("raftlog consume orders -e")).isEqualTo("hello\n");
+
+            backUp(hosts, west);
 
             List<String> running = processes(west);
             assertThat(west.installPackage())
@@ -88,6 +92,27 @@ class PackageTest {
                 systemctl enable --now raftlog
                 """.formatted(machine));
         return host;
+    }
+
+    /** Follows the how-to, with an S3 server on the first machine. */
+    private void backUp(NetworkHosts hosts, SystemdHost host) throws IOException {
+        String endpoint = S3Servers.startOn(hosts, "rl1", folder);
+        Matcher file = Pattern.compile("(?ms)^```text\n(RAFTLOG_BACKUP=.*?)^```$")
+                .matcher(Repository.read("docs/how-to/backup.md"));
+        assertThat(file.find()).isTrue();
+        var variables = new StringBuilder(file.group(1));
+        S3Servers.environment(endpoint).forEach((name, value) -> variables.append(name + "=" + value + "\n"));
+        host.download(Files.writeString(folder.resolve("raftlog-backup"), variables));
+
+        host.run("""
+                install -m 600 raftlog-backup /etc/default
+                systemctl enable --now raftlog-backup.timer
+                systemctl start raftlog-backup
+                """);
+
+        assertThat(host.property("raftlog-backup.timer", "NextElapseUSecRealtime"))
+                .contains(" 03:");
+        assertThat(folder.resolve("s3/archive/raftlog/backups")).isDirectoryContaining("glob:**.json");
     }
 
     private void startMirror(SystemdHost host, String sourceCa) throws IOException {

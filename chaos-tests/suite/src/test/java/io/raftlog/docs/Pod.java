@@ -53,11 +53,26 @@ final class Pod {
         name = host + "." + object.requiredAt("/metadata/namespace").asText();
         volumes = folder.resolve(name);
 
-        Map<String, String> environment = environment(object, address);
+        Map<String, String> environment = environmentFrom(sources);
+        environment.putAll(environment(object, address));
         String options = "--hostname " + host + securityOptions() + createVolumes();
         updateVolumes(sources);
         container =
                 podman.startContainer(name, machine, environment, options + " " + imageAndCommand(object, environment));
+    }
+
+    private Map<String, String> environmentFrom(List<JsonNode> sources) {
+        Map<String, String> variables = new LinkedHashMap<>();
+        for (JsonNode from : container(object).path("envFrom")) {
+            sources.stream()
+                    .filter(source -> source.requiredAt("/metadata/name").equals(from.requiredAt("/secretRef/name")))
+                    .flatMap(secret -> secret.required("data").propertyStream())
+                    .forEach(entry -> variables.put(
+                            entry.getKey(),
+                            new String(
+                                    Base64.getDecoder().decode(entry.getValue().asText()), UTF_8)));
+        }
+        return variables;
     }
 
     /** Whether all secrets and config maps of a pod exist. */
@@ -180,8 +195,10 @@ final class Pod {
         podman.run("podman kill --signal " + signal + " " + name);
     }
 
-    void awaitEnd() {
+    /** Returns the exit code. */
+    int awaitEnd() {
         NetworkHosts.await("the end of " + name, () -> !isRunning());
+        return container.exitValue();
     }
 
     /** The last arguments of {@code podman run} for a pod or a pod template. */
