@@ -107,9 +107,16 @@ final class PartitionFiles implements ReplicaFiles {
         if (isDamaged(append)) {
             return committed && append.nextOffset() <= log.endOffset();
         }
-        if (append.baseOffset() < files.applied().nextOffset()
-                || !files.writes().rewindTo(append.baseOffset())) {
+        if (append.baseOffset() < files.applied().nextOffset()) {
             return false;
+        }
+        if (!files.writes().rewindTo(append.baseOffset())) {
+            // The entry is in a sealed segment. Its damage is then found and repaired like that before the checkpoint.
+            boolean isPresent = append.baseOffset() >= log.startOffset() && append.nextOffset() <= log.endOffset();
+            if (committed && isPresent) {
+                log.inspection().suspect(append.baseOffset());
+            }
+            return committed && isPresent;
         }
         Optional<ByteBuffer> bytes = log.readTornTail(append.sizeBytes());
         Optional<String> damage = bytes.flatMap(found -> mismatch(log, append, found));

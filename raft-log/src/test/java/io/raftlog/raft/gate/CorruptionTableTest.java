@@ -16,6 +16,7 @@ import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -308,6 +309,24 @@ class CorruptionTableTest {
             if (isInJournal) {
                 assertThat(partition.readAll()).hasSize(23);
             }
+        }
+    }
+
+    @Test
+    void aFlippedEpochInASealedSegmentAfterTheCheckpointCostsOnlyItsBatch() throws Exception {
+        ReplicaFiles files = killedAfterACheckpoint(20_000);
+        Path segment = files.records();
+        int rolledAt = (int) files.positionOf(20);
+        files.flip(segment, files.positionOf(10) + 12);
+        byte[] bytes = Files.readAllBytes(segment);
+        Files.write(
+                segment.resolveSibling("00000000000000000020.log"), Arrays.copyOfRange(bytes, rolledAt, bytes.length));
+        Files.write(segment, Arrays.copyOf(bytes, rolledAt));
+
+        try (var partition = new LonePartition(files.directory())) {
+            assertThat(partition.start(ReplicaHistory.UNKNOWN)).isEmpty();
+            assertThat(partition.repairFrom(List.of()).asRanges()).containsExactly(Range.closedOpen(10L, 11L));
+            assertThat(partition.endOffset()).isEqualTo(23);
         }
     }
 
