@@ -56,6 +56,8 @@ spec:
                 {{- if .Values.certManager.issuerRef }}
                 - {name: tls, mountPath: /etc/raftlog/tls, readOnly: true}
                 {{- end }}
+                # The image's working directory is not readable for other users, such as OpenShift's.
+                - {name: home, mountPath: /var/lib/raftlog}
                 # Record files wait here for their upload.
                 - {name: tmp, mountPath: /tmp}
                 {{- with .Values.extraVolumeMounts }}
@@ -68,6 +70,8 @@ spec:
             - name: tls
               secret: {secretName: {{ $name }}-tls, defaultMode: 0440}
             {{- end }}
+            - name: home
+              emptyDir: {}
             - name: tmp
               emptyDir: {}
             {{- with .Values.extraVolumes }}
