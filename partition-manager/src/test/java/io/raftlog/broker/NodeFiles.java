@@ -1,5 +1,7 @@
 package io.raftlog.broker;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.raftlog.broker.storage.DirectoryEpochs;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.protocol.ByteStrings;
@@ -94,18 +96,28 @@ record NodeFiles(Path root) {
         Files.delete(root.resolve("raft/clean-shutdown"));
     }
 
-    /** Copies the data directory of a stopped or idle node, for {@link #restoreSnapshot}. */
+    /**
+     * Copies the data directory of a stopped or idle node, for {@link #restoreSnapshot}. */
     void takeSnapshot() {
         copyTo(snapshot());
     }
 
-    /** Copies the data directory of a stopped or idle node. The copy is repeated if the node renames a file meanwhile. */
+    /** Copies the data directory of a stopped or idle node. The copy is repeated until the node has changed no file meanwhile, because
+     * files of different moments would look damaged.
+     */
     void copyTo(Path target) {
         TestCluster.eventually().ignoreExceptions().untilAsserted(() -> {
             if (Files.exists(target)) {
                 delete(target);
             }
             copy(root, target);
+            try (Stream<Path> files = Files.walk(root)) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    assertThat(Files.mismatch(file, target.resolve(root.relativize(file))))
+                            .as("%s", file)
+                            .isNegative();
+                }
+            }
         });
     }
 
