@@ -46,11 +46,15 @@ class ServiceTest {
         }
 
         assertThat(units).contains("raftlog", "raftlog-mirror").allSatisfy(unit -> {
-            assertThat(release.resolve("pom.xml")).content().contains("/lib/systemd/system/" + unit + ".service");
-            assertThat(List.of("postinst", "prerm", "postrm"))
+            // A timer has no process, which an upgrade could outdate or which could fail.
+            boolean isTimer = unit.endsWith(".timer");
+            assertThat(release.resolve("pom.xml"))
+                    .content()
+                    .contains("/lib/systemd/system/" + unit + (isTimer ? "" : ".service"));
+            assertThat(isTimer ? List.of("prerm") : List.of("postinst", "prerm", "postrm"))
                     .allSatisfy(script -> assertThat(release.resolve("src/deb").resolve(script))
                             .content()
-                            .containsPattern("(for unit in|reset-failed)[a-z -]* " + unit + "[ ;]"));
+                            .containsPattern("(for unit in|reset-failed)[a-z. -]* " + unit + "[ ;]"));
         });
     }
 

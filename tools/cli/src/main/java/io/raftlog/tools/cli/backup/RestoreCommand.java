@@ -134,25 +134,24 @@ public final class RestoreCommand extends ChangingSubcommand {
     @Override
     protected ExitCode run() throws Exception {
         try (BackupStore store = bucket.open(location, stdio())) {
-            StoredBackup backup = store.find();
-            Manifest manifest = backup.manifest();
-            if (topics.isEmpty()
-                    && (manifest.topics().isEmpty() || !manifest.selection().isEmpty())) {
-                say("this backup " + (manifest.topics().isEmpty() ? "has no topics" : "is of selected topics only")
-                        + "; see the others:  raftlog backup --list " + store);
-            }
-            restore(backup);
+            restore(store, store.find());
         }
         return ExitCode.OK;
     }
 
-    private void restore(StoredBackup backup) throws Exception {
+    private void restore(BackupStore store, StoredBackup backup) throws Exception {
         Restore restore = new Restore(
                 client(),
                 backup,
                 new Restore.Options(
                         Set.copyOf(topics), replicas, configs, resume, renames, skipInvalidBatches, !withoutUsers));
         List<Planned> planned = restore.plan(this::say);
+        Manifest manifest = backup.manifest();
+        if (topics.isEmpty()
+                && (manifest.topics().isEmpty() || !manifest.selection().isEmpty())) {
+            say("this backup " + (manifest.topics().isEmpty() ? "has no topics" : "is of selected topics only")
+                    + "; see the others:  raftlog backup --list " + store);
+        }
         // The promotion needs it, after all records are copied.
         require(planned.stream()
                 .map(topic -> AccessCheck.onTopic(Operation.ALTER_CONFIGS, topic.name()))
