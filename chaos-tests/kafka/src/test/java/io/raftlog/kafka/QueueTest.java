@@ -275,8 +275,11 @@ class QueueTest {
             assertThat(lone.isAlive()).isTrue();
             assertThat(counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0));
         } finally {
-            lone.destroyForcibly();
+            lone.destroyForcibly().waitFor();
         }
+        // The killed worker stays a member until its session has timed out, and the reset of the cluster would not wait
+        // so long.
+        until(() -> client.admin().listGroups().get().stream().allMatch(group -> group.members() == 0));
     }
 
     @Test

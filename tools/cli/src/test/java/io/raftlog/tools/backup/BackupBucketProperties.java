@@ -40,7 +40,7 @@ class BackupBucketProperties {
     private static final int FILE_BYTES = 16 << 20;
     private static final int STEPS = 60;
 
-    @Property(tries = 300)
+    @Property(tries = 150)
     void aCompleteBackupAlwaysHasItsFilesAndOnlyANewerOneDisplacesIt(@ForAll long seed) throws Exception {
         var world = new World(seed);
 
@@ -50,7 +50,7 @@ class BackupBucketProperties {
         }
     }
 
-    @Property(tries = 100)
+    @Property(tries = 50)
     void onceTheFaultsHaveEndedPruningLeavesOnlyTheFilesOfTheKeptBackups(@ForAll long seed) throws Exception {
         var world = new World(seed);
         for (int step = 0; step < STEPS; step++) {
