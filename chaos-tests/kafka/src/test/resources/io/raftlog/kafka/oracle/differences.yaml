@@ -334,6 +334,11 @@
   raftlog: bounds the number of records in flight
   reason: a slow record holds up no other ([design](../design/queues.md))
 
+- subject: a batch of 100 records that was released three times
+  kafka: delivers 50 of them next
+  raftlog: "does the same, and halves the rest again in each further response: 25, 12 and so on"
+  reason: a record that crashes its workers takes fewer others with it
+
 - subject: the last delivery of a record
   kafka: is alone in its partition's response, unless the delivery limit is 2
   raftlog: is the only record that its worker holds, with any limit
