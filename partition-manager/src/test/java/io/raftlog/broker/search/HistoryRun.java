@@ -406,7 +406,12 @@ final class HistoryRun {
         } else if (machines.running().size() < machines.ids().size()) {
             return;
         } else {
-            ledger.mayAbortUnmarked(new Copies(machines));
+            var copies = new Copies(machines);
+            ledger.mayAbortUnmarked(copies);
+            plan.getPartitionsList().stream()
+                    .filter(kept -> plan.getAbandonedList().stream()
+                            .anyMatch(replica -> replica.getPartition().startsWith(kept.getTopic() + "/")))
+                    .forEach(kept -> ledger.mayAbandonFork(copies, kept.getTopic(), kept.getNodeId()));
         }
         ledger.recovered();
         harmed.addAll(plan.getLostNodesList());

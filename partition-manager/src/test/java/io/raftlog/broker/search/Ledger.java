@@ -182,6 +182,17 @@ final class Ledger {
                 .forEach(entry -> entry.mustKeep = false);
     }
 
+    /**
+     * Allows a recovery to choose between two histories of a partition, each with acknowledged records at the same offsets. What the
+     * chosen replica lacks must still be kept.
+     */
+    void mayAbandonFork(Copies copies, String topic, int winner) {
+        for (Entry entry : forked ? entries : List.<Entry>of()) {
+            entry.mustServe &= !History.topicOf(entry.partition).equals(topic)
+                    || copies.of(entry.offset, entry.value).stream().anyMatch(copy -> copy.nodeId() == winner);
+        }
+    }
+
     /** Allows a recovery to abort the transactions whose markers no replica has. */
     void mayAbortUnmarked(Copies copies) {
         for (Entry entry : entries) {
