@@ -279,15 +279,16 @@ class HelmChartTest {
     }
 
     /** Both protocols name the load balancers, and the certificates fit these names. */
-    private void assertOutsideClientsAreServed(int nodes) {
+    private void assertOutsideClientsAreServed(int nodes) throws Exception {
         String login = " --user admin --tls-ca " + folder.resolve("ca.pem");
         String listed = hosts.run(CLIENT, """
-                tar -xzf raftlog-*.tar.gz -C /opt; ln -sfn /opt/raftlog-* /opt/raftlog
+                tar -xzf %3$s -C /opt; ln -sfn /opt/raftlog-* /opt/raftlog
                 export RAFTLOG_PASSWORD=a-password-of-the-admin RAFTLOG_BOOTSTRAP=raftlog-%1$d.example.com:19401
                 /opt/raftlog/bin/raftlog node list -o json %2$s
                 /opt/raftlog/bin/raftlog consume load -e %2$s >/dev/null
                 /opt/raftlog/bin/raftlog user config admin --for java --password-env RAFTLOG_PASSWORD --listener external %2$s
-                """.formatted(nodes, login));
+                """.formatted(
+                nodes, login, NetworkHosts.quote(ReleaseFiles.get().archive().toString())));
         for (int id = 1; id <= nodes; id++) {
             assertThat(listed).contains("raftlog-" + id + ".example.com:19401", "raftlog-" + id + ".example.com:19092");
         }
