@@ -68,6 +68,10 @@ public final class LogInspection {
         }
     }
 
+    void suspect(Segment segment) {
+        suspects.add(segment);
+    }
+
     /** Records damage in the active segment that the caller has found. */
     void add(Segment segment, Damage damage) {
         segment.setCondition(segment.condition().plus(damage));

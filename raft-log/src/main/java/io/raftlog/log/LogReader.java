@@ -224,7 +224,7 @@ final class LogReader {
         return read(snapshot -> first(snapshot, new TimeSearch(timestampMs, fromOffset, endOffset)));
     }
 
-    private static Optional<FoundOffset> first(LogView snapshot, TimeSearch search) throws IOException {
+    private Optional<FoundOffset> first(LogView snapshot, TimeSearch search) throws IOException {
         for (Segment segment : snapshot.segments()
                 .subList(
                         snapshot.indexOf(search.fromOffset()),
@@ -260,8 +260,7 @@ final class LogReader {
     }
 
     /** The largest timestamp of the batches in a range; -1 if it is below {@code atLeast}. */
-    private static long largestInHeaders(LogView snapshot, long atLeast, long fromOffset, long endOffset)
-            throws IOException {
+    private long largestInHeaders(LogView snapshot, long atLeast, long fromOffset, long endOffset) throws IOException {
         long largest = RecordBatch.NO_TIMESTAMP;
         // Search the newest segment first. It usually has the largest timestamp, so the older segments can be skipped.
         for (int i = snapshot.indexOf(endOffset), oldest = snapshot.indexOf(fromOffset); i >= oldest; i--) {
@@ -319,13 +318,17 @@ final class LogReader {
         }
     }
 
-    private static <T> T from(LogView snapshot, Segment segment, SegmentReading<T> work) throws IOException {
+    private <T> T from(LogView snapshot, Segment segment, SegmentReading<T> work) throws IOException {
         if (!segment.retain()) {
             throw new SegmentGoneException(segment.path());
         }
         try {
             return work.in(segment, snapshot.limitOf(segment));
         } finally {
+            if (segment.indexes().hasDamagedFiles()
+                    && segment.condition().indexProblem().isEmpty()) {
+                inspection.suspect(segment);
+            }
             segment.release();
         }
     }

@@ -196,20 +196,29 @@ final class LogRecovery {
         CachedFile file = open(files);
         try {
             int size = sizeOf(file, files.log());
-            Optional<SegmentIndexes> loaded =
-                    SegmentIndexes.load(disk, files, size, nextBase, settings.indexIntervalBytes(), names);
-            boolean valid = loaded.isPresent()
-                    && indexMatchesTail(loaded.get(), file, files, size, nextBase)
-                    && containsMaxTimestamp(new Segment(files, file, loaded.get(), size));
+            Optional<SegmentIndexes> deferred =
+                    SegmentIndexes.deferred(disk, files, size, nextBase, settings.indexIntervalBytes(), names);
             add(
-                    valid
-                            ? new Segment(files, file, loaded.get(), size)
-                            : scanSealed(file, files, new Boundary(size, nextBase), loaded));
+                    deferred.isPresent() && indexMatchesTail(deferred.get(), file, files, size, nextBase)
+                            ? new Segment(files, file, deferred.get(), size)
+                            : loadSealed(file, files, size, nextBase, names));
             file.unpin();
         } catch (IOException | RuntimeException e) {
             file.close();
             throw e;
         }
+    }
+
+    private Segment loadSealed(CachedFile file, SegmentFiles files, int size, long nextBase, Set<String> names)
+            throws IOException {
+        Optional<SegmentIndexes> loaded =
+                SegmentIndexes.load(disk, files, size, nextBase, settings.indexIntervalBytes(), names);
+        boolean valid = loaded.isPresent()
+                && indexMatchesTail(loaded.get(), file, files, size, nextBase)
+                && containsMaxTimestamp(new Segment(files, file, loaded.get(), size));
+        return valid
+                ? new Segment(files, file, loaded.get(), size)
+                : scanSealed(file, files, new Boundary(size, nextBase), loaded);
     }
 
     /**

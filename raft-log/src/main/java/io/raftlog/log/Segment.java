@@ -67,6 +67,11 @@ public final class Segment {
         return indexes;
     }
 
+    /** See {@link SegmentIndexes#loadDeferred}. */
+    void loadIndexes() throws IOException {
+        indexes.loadDeferred(file::openSibling, files);
+    }
+
     SegmentCondition condition() {
         return condition;
     }
@@ -178,6 +183,7 @@ public final class Segment {
 
     /** Like {@link #truncateTo}, but leaves the bytes in the file. */
     void forgetFrom(int position, long offset) throws IOException {
+        loadIndexes();
         condition = condition.withDamage(condition.damage().stream()
                 .filter(damage -> damage.baseOffset() < offset)
                 .map(damage -> damage.upTo(offset))
@@ -384,6 +390,7 @@ public final class Segment {
      * @throws CorruptLogException if that batch is known to be damaged
      */
     <T> T walk(long offset, int limit, Walk<T> walk) throws IOException {
+        loadIndexes();
         SegmentCondition now = condition;
         Optional<Damage> damaged = now.firstFrom(offset).filter(damage -> damage.contains(offset));
         if (damaged.isPresent()) {
@@ -425,6 +432,7 @@ public final class Segment {
      * {@code timestamp} or lie below {@code fromOffset} are skipped.
      */
     <T> T walkFromTime(long timestamp, long fromOffset, int limit, Walk<T> walk) throws IOException {
+        loadIndexes();
         Optional<TimeIndex.Entry> older = indexes.lastOlderThan(timestamp);
         boolean skip = older.isPresent() && (!condition.isIntact() || matchesLog(older.get(), limit));
         return walk(skip ? Math.max(fromOffset, older.get().offset() + 1) : fromOffset, limit, walk);

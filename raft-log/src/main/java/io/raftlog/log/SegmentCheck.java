@@ -49,6 +49,10 @@ final class SegmentCheck {
      * @return empty if the throttle has stopped the check
      */
     Optional<SegmentCondition> run(long stopOffset, boolean uncached, IoThrottle throttle) throws IOException {
+        segment.loadIndexes();
+        if (segment.indexes().hasDamagedFiles() && indexProblem.isEmpty()) {
+            indexProblem = Optional.of("its offset or time index does not match the checksum");
+        }
         if (!uncached) {
             return run(segment.file(), stopOffset, throttle);
         }

@@ -3,14 +3,18 @@ package io.raftlog.log;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
+import io.raftlog.log.disk.FileCache.FileGoneException;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An {@link IndexChecksum} is written last. Entries that it does not cover are {@linkplain IndexComparison compared} with
  * the log file when they are loaded.
+ *
+ * <p>A start reads only the checksum and the transaction index of a sealed segment; see {@link #deferred}.
  *
  * <p>Safe for a single writer and concurrent readers. Any thread may call {@link #downsample}.
  */
@@ -61,6 +67,14 @@ public final class SegmentIndexes {
     private boolean transactionsSaved;
     /** Whether the index files may have entries that {@link #downsample} has dropped from memory. Guarded by this. */
     private boolean downsampled;
+
+    /** The checksum of the offset and time index files until they are {@linkplain #loadDeferred loaded}; otherwise null. */
+    private volatile @Nullable IndexChecksum unloaded;
+
+    private volatile boolean hasDamagedFiles;
+
+    /** The interval of the last {@link #downsample}. Guarded by this. */
+    private long downsampledBytes;
 
     /** Indexes of a segment without batches. */
     public SegmentIndexes(long baseOffset, int intervalBytes) {
@@ -108,6 +122,87 @@ public final class SegmentIndexes {
     }
 
     /**
+     * Like {@link #load}, but leaves the offset and time index files to {@link #loadDeferred}. Until then only the largest timestamp is indexed,
+     * so lookups are right, but scan the segment. Returns empty unless the checksum covers exactly the whole segment.
+     */
+    static Optional<SegmentIndexes> deferred(
+            Disk disk, SegmentFiles files, int logBytes, long nextOffset, int intervalBytes, Collection<String> present)
+            throws IOException {
+        if (!has(present, files.offsetIndex()) || !has(present, files.timeIndex()) || !has(present, files.checksum())) {
+            return Optional.empty();
+        }
+        IndexChecksum checksum = IndexChecksum.read(disk, files.checksum()).orElse(null);
+        if (checksum == null || checksum.endOffset() != nextOffset || checksum.minLogBytes() != logBytes) {
+            return Optional.empty();
+        }
+        try {
+            Optional<TransactionIndex> transactions = has(present, files.transactionIndex())
+                    ? readTransactions(disk, files, logBytes, nextOffset)
+                    : Optional.of(new TransactionIndex());
+            if (transactions.isEmpty()
+                    || transactions.get().crcBelow(nextOffset, TransactionIndex.Source.of(disk, files))
+                            != checksum.transactionsCrc()) {
+                return Optional.empty();
+            }
+            var times = new TimeIndex(files.baseOffset());
+            times.addIfLater(checksum.maxTimestamp(), files.baseOffset() + checksum.maxTimestampDelta());
+            var indexes =
+                    new SegmentIndexes(new OffsetIndex(files.baseOffset()), times, transactions.get(), intervalBytes);
+            indexes.endOffset = nextOffset;
+            indexes.endPosition = logBytes;
+            indexes.unloaded = checksum;
+            return Optional.of(indexes);
+        } catch (CorruptLogException unreadable) {
+            return Optional.empty();
+        }
+    }
+
+    /** Loads the files that {@link #deferred} has left, once. Any thread may call it. Damage is no failure; see {@link #hasDamagedFiles}. */
+    void loadDeferred(TransactionIndex.Opener opener, SegmentFiles files) throws IOException {
+        if (unloaded == null) {
+            return;
+        }
+        synchronized (this) {
+            IndexChecksum checksum = unloaded;
+            if (checksum == null) {
+                return;
+            }
+            try {
+                hasDamagedFiles = !loadEntries(opener, files, checksum);
+            } catch (FileGoneException deleted) {
+                // A reader that has retained the segment can finish without the entries.
+                return;
+            } catch (CorruptLogException | NoSuchFileException | FileNotFoundException unreadable) {
+                hasDamagedFiles = true;
+            }
+            unloaded = null;
+        }
+    }
+
+    private boolean loadEntries(TransactionIndex.Opener opener, SegmentFiles files, IndexChecksum checksum)
+            throws IOException {
+        Optional<OffsetIndex> foundOffsets = readOffsets(opener, files, checksum.minLogBytes());
+        Optional<TimeIndex> foundTimes = readTimes(opener, files, checksum.minLogBytes(), checksum.endOffset());
+        if (foundOffsets.isEmpty()
+                || foundTimes.isEmpty()
+                || foundTimes.get().lastTimestamp() != checksum.maxTimestamp()
+                || !checksum.matches(foundOffsets.get(), foundTimes.get(), checksum.transactionsCrc())) {
+            return false;
+        }
+        synchronized (entriesLock) {
+            offsets = foundOffsets.get();
+            times = foundTimes.get();
+        }
+        downsample(downsampledBytes);
+        return true;
+    }
+
+    /** Whether {@link #loadDeferred} has rejected the files. Lookups then keep scanning the segment. */
+    boolean hasDamagedFiles() {
+        return hasDamagedFiles;
+    }
+
+    /**
      * Like {@link #load}, for the active segment. Only the entries below {@code durableBelow} are checked, so the caller must
      * {@linkplain #truncateTo truncate} the result to that offset.
      */
@@ -132,10 +227,8 @@ public final class SegmentIndexes {
             return Optional.empty();
         }
         try {
-            Optional<OffsetIndex> offsets = content(disk, files.offsetIndex(), logBytes)
-                    .flatMap(bytes -> OffsetIndex.parse(files.baseOffset(), bytes, logBytes));
-            Optional<TimeIndex> times = content(disk, files.timeIndex(), logBytes)
-                    .flatMap(bytes -> TimeIndex.parse(files.baseOffset(), bytes, nextOffset));
+            Optional<OffsetIndex> offsets = readOffsets(disk::open, files, logBytes);
+            Optional<TimeIndex> times = readTimes(disk::open, files, logBytes, nextOffset);
             Optional<TransactionIndex> transactions = has(present, files.transactionIndex())
                     ? readTransactions(disk, files, logBytes, nextOffset)
                     : Optional.of(new TransactionIndex());
@@ -199,6 +292,18 @@ public final class SegmentIndexes {
         }
     }
 
+    private static Optional<OffsetIndex> readOffsets(TransactionIndex.Opener opener, SegmentFiles files, int logBytes)
+            throws IOException {
+        return content(opener, files.offsetIndex(), logBytes)
+                .flatMap(bytes -> OffsetIndex.parse(files.baseOffset(), bytes, logBytes));
+    }
+
+    private static Optional<TimeIndex> readTimes(
+            TransactionIndex.Opener opener, SegmentFiles files, int logBytes, long nextOffset) throws IOException {
+        return content(opener, files.timeIndex(), logBytes)
+                .flatMap(bytes -> TimeIndex.parse(files.baseOffset(), bytes, nextOffset));
+    }
+
     private static Optional<TransactionIndex> readTransactions(
             Disk disk, SegmentFiles files, long logBytes, long nextOffset) throws IOException {
         try (DiskFile file = disk.open(files.transactionIndex())) {
@@ -212,8 +317,9 @@ public final class SegmentIndexes {
      * Reads an index file; empty if it is longer than the log file. Such an index is damaged, because an entry is
      * always shorter than the batch that it describes.
      */
-    private static Optional<ByteBuffer> content(Disk disk, Path path, long logBytes) throws IOException {
-        try (DiskFile file = disk.open(path)) {
+    private static Optional<ByteBuffer> content(TransactionIndex.Opener opener, Path path, long logBytes)
+            throws IOException {
+        try (DiskFile file = opener.open(path)) {
             long size = file.size();
             if (size > logBytes) {
                 return Optional.empty();
@@ -282,6 +388,7 @@ public final class SegmentIndexes {
      * last entry of each index is kept.
      */
     synchronized void downsample(long minIntervalBytes) {
+        downsampledBytes = minIntervalBytes;
         if (minIntervalBytes > intervalBytes) {
             downsampled = true;
             synchronized (entriesLock) {
@@ -293,7 +400,8 @@ public final class SegmentIndexes {
 
     /** Position of the last batch with an index entry; 0 if there is none. */
     int lastPosition() {
-        return offsets.lastPosition();
+        IndexChecksum checksum = unloaded;
+        return checksum == null ? offsets.lastPosition() : checksum.lastPosition();
     }
 
     /** Largest timestamp of the segment; {@link TimeIndex#NO_TIMESTAMP} if it has none. */
@@ -318,6 +426,8 @@ public final class SegmentIndexes {
      */
     void truncateTo(int position, long offset, TransactionIndex.Source source, Tail tail) throws IOException {
         synchronized (this) {
+            // The files are written again from the remaining entries.
+            hasDamagedFiles = false;
             saved = false;
             transactions.truncateTo(offset, source);
         }

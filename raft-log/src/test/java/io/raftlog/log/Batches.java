@@ -1,5 +1,8 @@
 package io.raftlog.log;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.TreeRangeSet;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.TransactionMarker;
 import java.io.IOException;
@@ -97,5 +100,16 @@ final class Batches {
         byte[] bytes = new byte[buffer.remaining()];
         buffer.duplicate().get(bytes);
         return bytes;
+    }
+
+    /** Reads from each segment, which loads its indexes, and then does what a replica without peers does about damage. */
+    static void readAndRepair(PartitionLog log) throws IOException {
+        for (SegmentInfo segment : log.segments()) {
+            log.find(segment.baseOffset(), log.endOffset(), 1).close();
+        }
+        log.inspection().inspectSuspects(log.endOffset());
+        SegmentRepair.repairAll(
+                log, new SegmentRepair.Request(List.of(), 0, log.endOffset(), TreeRangeSet.create(), Long.MAX_VALUE));
+        assertThat(log.inspection().isIntact()).isTrue();
     }
 }

@@ -118,7 +118,7 @@ class HostileIndexProperties {
         SimulatedDisk disk = diskWith(index, new byte[20_000_000]);
 
         try (PartitionLog log = PartitionLog.open(DIRECTORY, SETTINGS, disk)) {
-            assertThat(log.recovery().rebuiltIndexes()).contains(index);
+            Batches.readAndRepair(log);
         }
         assertThat(disk.contentOf(index)).isEqualTo(FILES.get(index));
     }

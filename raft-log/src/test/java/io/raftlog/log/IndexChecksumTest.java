@@ -82,9 +82,39 @@ class IndexChecksumTest {
             disk.place(index, Arrays.copyOf(whole, whole.length - lostBytes));
         }
 
-        open(disk);
+        Batches.readAndRepair(open(disk));
 
         assertThat(disk.contentOf(index)).isEqualTo(whole);
+    }
+
+    @Test
+    void theIndexesOfASealedSegmentAreReadByItsFirstReaderAndNotAtTheStart() throws IOException {
+        stop(true, true);
+        long indexBytes = (long) disk.contentOf(FILES.offsetIndex()).length + disk.contentOf(FILES.timeIndex()).length;
+
+        log = open(disk);
+        long atStart = log.indexBytes();
+        long before = disk.bytesRead();
+        Batches.read(log, end - 1, end, 1);
+
+        assertThat(log.largestTimestamp()).isEqualTo(2_000 + SegmentIndexes.MAX_SCANNED_BYTES / 5_000);
+        assertThat(atStart).isLessThan(indexBytes / 4);
+        assertThat(log.indexBytes()).isGreaterThanOrEqualTo(indexBytes);
+        assertThat(disk.bytesRead() - before).isBetween(indexBytes, 100_000L);
+    }
+
+    @Test
+    void theScrubFindsADamagedIndexThatNobodyHasRead() throws IOException {
+        stop(true, true);
+        byte[] flipped = disk.contentOf(FILES.offsetIndex());
+        flipped[flipped.length - 1] ^= 1;
+        disk.place(FILES.offsetIndex(), flipped);
+        log = open(disk);
+
+        log.inspection().scrub(0, end, bytes -> true);
+        log.inspection().inspectSuspects(end);
+
+        assertThat(log.inspection().firstProblem()).get().asString().contains("does not match the checksum");
     }
 
     @Test
@@ -101,7 +131,7 @@ class IndexChecksumTest {
     @Test
     void theChecksumOfALongerFileIsIgnored() throws IOException {
         stop(true, true);
-        disk.place(FILES.checksum(), Batches.bytesOf(new IndexChecksum(end, 7 << 20, 0, 0).toBytes()));
+        disk.place(FILES.checksum(), Batches.bytesOf(new IndexChecksum(end, 7 << 20, 0, 0, 0, 0, 0, 0).toBytes()));
 
         assertOpensWithoutAScan(disk);
     }
