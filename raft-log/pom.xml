@@ -32,6 +32,17 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
+    <!-- Optional, so that a test cluster does not bring AWS's SDK to its users. The distribution has it. -->
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>s3</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>url-connection-client</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Tests use the client's producers to write to simulated replicas. -->
     <dependency>
       <groupId>io.raftlog</groupId>

@@ -30,6 +30,7 @@
         <dt>Keeps</dt><dd>${topic.hidesConfigs() ? "hidden: it needs the permission DescribeConfigs" : TopicDescriptionView.keeps(topic)}</dd>
         <dt>Acknowledged</dt><dd>on disk on ${view.details().acknowledgedOn()} of ${Units.plural(topic.replicationFactor(), "node")}</dd>
         <dt>Survives</dt><dd>${view.details().survives()}</dd>
+        @if(view.details().remote() != null)<dt>Bucket</dt><dd>${view.details().remote().summary()}</dd>@endif
         <dt>Created</dt><dd>${topic.createdAt().map(Cells::time).orElse(Cells.NONE)}</dd>
         <dt>Topic id</dt><dd><code>${topic.id().toString()}</code></dd>
       </dl>

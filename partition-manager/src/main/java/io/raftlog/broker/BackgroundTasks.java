@@ -73,6 +73,9 @@ final class BackgroundTasks implements AutoCloseable {
     /** A node that is not registered after this time joins elections anyway, because it may have the longest log. */
     private static final Duration MAX_ELECTION_HOLD = Duration.ofSeconds(5);
 
+    /** By then each node has reported whether it reaches the bucket, so an outage of the bucket itself moves no leader. */
+    private static final Duration BUCKET_HANDOVER_DELAY = Duration.ofSeconds(30);
+
     /** When a task runs, and how it stops. A task without traits starts with the node, and is interrupted at its end. */
     private enum Trait {
         /** It starts once the node is registered. */
@@ -187,7 +190,7 @@ final class BackgroundTasks implements AutoCloseable {
                                 () -> storage.space().low()
                                         || consensus.impairment().reason().isPresent(),
                                 () -> Stream.concat(
-                                                logs.damaged().stream(),
+                                                logs.betterLedElsewhere(BUCKET_HANDOVER_DELAY).stream(),
                                                 serving.fetch().withStrandedConsumers())
                                         .map(PartitionId::asUuid)
                                         .collect(Collectors.toSet()),

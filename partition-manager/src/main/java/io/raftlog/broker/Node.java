@@ -15,6 +15,7 @@ import io.raftlog.broker.listener.kafka.ReplacedClasses;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.LogMaintenance;
+import io.raftlog.broker.storage.Tiering;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.LocalDisk;
@@ -232,11 +233,23 @@ public final class Node implements AutoCloseable {
                 context.threads().requests()));
         context.notices().add(coordinator::notices);
         Consensus consensus = Consensus.start(context, storage, coordinator);
+        var tiering = new Tiering(
+                config.nodeId(),
+                storage.directory().directoryId(),
+                config.remote(),
+                storage.bucket(),
+                context.images(),
+                storage.replicas(),
+                storage.space(),
+                () -> consensus.metadata().leaderId() == config.nodeId(),
+                context.clock(),
+                System::nanoTime);
         LogMaintenance logs = resources.add(new LogMaintenance(
                 config,
                 context.images(),
                 storage.directory(),
                 storage.replicas(),
+                tiering,
                 consensus::busyPartitions,
                 context.clock(),
                 context.tasks(),

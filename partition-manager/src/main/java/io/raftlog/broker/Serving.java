@@ -118,6 +118,9 @@ record Serving(
     /** How long a produce request waits for a partition leader. This is longer than a typical election. */
     private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(1);
 
+    /** The share of the disk that a mirror leaves free while uploads can free more. */
+    private static final double COPY_RESERVE_SHARE = 0.2;
+
     /** A node whose metadata may be older than this serves no user, because it cannot know of a deleted user. */
     private static final Duration MAX_AGE_OF_USERS = Duration.ofMinutes(1);
 
@@ -269,7 +272,7 @@ record Serving(
                                 consensus.liveness().quorumRoundTripMs(),
                                 consensus.metadata().replicaLeaderId() == config.nodeId(),
                                 consensus.liveness().heard(),
-                                logs.damaged())));
+                                logs.betterLedElsewhere(Duration.ZERO))));
         node.resources().add(consensus.quorum().serve());
         node.resources().add(RaftPortLinks.servePreVotes(port, consensus.liveness()::handlePreVote));
         node.resources().add(port.serveStreams(HeartbeatSender.METHOD, heartbeats));
@@ -365,7 +368,8 @@ record Serving(
                 shared.transactionGate()::number,
                 producerIds,
                 node.clock(),
-                node.meter());
+                node.meter(),
+                () -> storage.space().isWithin(COPY_RESERVE_SHARE));
         PeerPort peers = consensus.host().peers().port();
         var readLeases = new ReadLeases(config.nodeId(), routing, shared.leaders(), shared.gate(), System::nanoTime);
         node.resources().add(readLeases.serve(peers, threads.requests()));
@@ -449,7 +453,8 @@ record Serving(
                 configCapacity,
                 node.authorizer(),
                 consensus.liveness()::peers,
-                clock);
+                clock,
+                config.remote().hasBucket());
         var securityPeers = new SecurityPeers(
                 config.nodeId(),
                 consensus.host().peers().port(),

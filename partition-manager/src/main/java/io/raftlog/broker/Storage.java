@@ -23,6 +23,8 @@ import io.raftlog.log.IndexBudget;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.FileCache;
+import io.raftlog.log.remote.Bucket;
+import io.raftlog.log.remote.RemoteCache;
 import io.raftlog.metadata.ReplicationQuota;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
@@ -51,6 +53,7 @@ record Storage(
         HaltHistory halts,
         FailStop failStop,
         DiskSpaceGuard space,
+        Bucket bucket,
         OpenReplicas replicas,
         ReplicaStateLimits state) {
     private static final Duration INDEX_BUDGET_INTERVAL = Duration.ofSeconds(1);
@@ -84,13 +87,17 @@ record Storage(
         var state = new ReplicaStateLimits(
                 config.maintenance().producerIdExpiration(),
                 Runtime.getRuntime().maxMemory());
+        Bucket bucket = node.resources()
+                .add(new Bucket(
+                        config.remote()::open, new RemoteCache(config.remote().downloadBytesPerSecond())));
         OpenReplicas replicas = new OpenReplicas(
                 directory,
                 new PartitionReplica.Settings(
                         new LogSettings(
                                 config.storage().segmentBytes(), LogSettings.INDEX_INTERVAL_BYTES, files, indexes),
                         state.producers()::throttleOf,
-                        proposalRounds(node)),
+                        proposalRounds(node),
+                        bucket),
                 node.threads().commits(),
                 new PartitionReplica.Seeds(
                         disk,
@@ -124,7 +131,7 @@ record Storage(
                 () -> ReplicaStateLimits.segmentBytes(replicas),
                 "raise segment.bytes and segment.ms of topics with many segments, or raise the heap");
         var epochs = new DirectoryEpochs(disk, directory.raft(), directory.hasData());
-        return new Storage(directory, generation, epochs, halts, failStop, space, replicas, state);
+        return new Storage(directory, generation, epochs, halts, failStop, space, bucket, replicas, state);
     }
 
     private static ProposalRounds proposalRounds(NodeContext node) {

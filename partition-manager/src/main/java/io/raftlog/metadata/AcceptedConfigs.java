@@ -30,7 +30,6 @@ final class AcceptedConfigs {
     private static final String FLUSHED = "every record is on disk before it is acknowledged";
     private static final long FILE_DELETE_DELAY_MS = 60_000;
     private static final String DELETED = "the file of a deleted segment is removed as soon as nothing reads it";
-    private static final String NO_TIERS = "there is no remote storage";
     private static final Pattern REPLICA = Pattern.compile("([0-9]+:[0-9]+)?");
     private static final ConfigDef.Validator REPLICAS =
             ConfigDef.LambdaValidator.with(AcceptedConfigs::checkReplicas, () -> "* or PARTITION:NODE,...");
@@ -43,10 +42,6 @@ final class AcceptedConfigs {
     static {
         ignore(TopicConfig.FLUSH_MESSAGES_INTERVAL_CONFIG, LONG, Long.MAX_VALUE, atLeast(1), FLUSHED);
         ignore(TopicConfig.FLUSH_MS_CONFIG, LONG, Long.MAX_VALUE, atLeast(0), FLUSHED);
-        ignore(TopicConfig.LOCAL_LOG_RETENTION_MS_CONFIG, LONG, -2L, atLeast(-2), NO_TIERS);
-        ignore(TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG, LONG, -2L, atLeast(-2), NO_TIERS);
-        ignore(TopicConfig.REMOTE_LOG_COPY_DISABLE_CONFIG, BOOLEAN, false, null, NO_TIERS);
-        ignore(TopicConfig.REMOTE_LOG_DELETE_ON_DISABLE_CONFIG, BOOLEAN, false, null, NO_TIERS);
         fixed(
                 TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG,
                 BOOLEAN,
@@ -120,29 +115,15 @@ final class AcceptedConfigs {
                     "The replicas whose copies are limited by their node's " + quota.rateKey()
                             + ". kafka-reassign-partitions --throttle sets both.");
         }
-        return definitions
-                .define(
-                        TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
-                        INT,
-                        TopicRules.majority(3),
-                        atLeast(1),
-                        Importance.LOW,
-                        "Regardless of this setting, a record is acknowledged once it is on disk on a majority of"
-                                + " the replicas: 2 of 3, 3 of 5. A value that requires more replicas than that is"
-                                + " refused.")
-                .define(
-                        TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG,
-                        BOOLEAN,
-                        false,
-                        ConfigDef.LambdaValidator.with(AcceptedConfigs::checkNoRemoteStorage, () -> "false"),
-                        Importance.LOW,
-                        "Remote storage is not supported.");
-    }
-
-    private static void checkNoRemoteStorage(String key, Object enabled) {
-        if (enabled.equals(true)) {
-            throw new ConfigException(key, enabled, "can only be false: remote storage is not supported");
-        }
+        return definitions.define(
+                TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG,
+                INT,
+                TopicRules.majority(3),
+                atLeast(1),
+                Importance.LOW,
+                "Regardless of this setting, a record is acknowledged once it is on disk on a majority of"
+                        + " the replicas: 2 of 3, 3 of 5. A value that requires more replicas than that is"
+                        + " refused.");
     }
 
     private static void checkReplicas(String key, Object value) {

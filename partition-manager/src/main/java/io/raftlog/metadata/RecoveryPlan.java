@@ -204,7 +204,12 @@ public final class RecoveryPlan {
      * a term that is a multiple of {@link #TERM_GAP}.
      */
     public static boolean isBetween(long earlierTerm, long laterTerm) {
-        return earlierTerm / TERM_GAP < laterTerm / TERM_GAP;
+        return recoveriesBefore(earlierTerm) < recoveriesBefore(laterTerm);
+    }
+
+    /** A number that each recovery of a group raises, and no election does. */
+    public static int recoveriesBefore(long term) {
+        return (int) (term / TERM_GAP);
     }
 
     private static boolean hasEntries(ReplicaSurvey replica) {

@@ -123,7 +123,8 @@ public record RegisteredTopic(
         return isCompacted() && !TopicConfigs.hasRetention(inherited());
     }
 
-    private Map<String, String> inherited() {
+    /** The topic's own settings, and the cluster's defaults for the other keys. */
+    public Map<String, String> inherited() {
         return TopicConfigs.inherit(configs, defaults);
     }
 

@@ -54,7 +54,8 @@ public final class TopicConfigs {
     private static final long HOUR_MS = 60L * 60 * 1000;
     private static final long DAY_MS = 24 * HOUR_MS;
 
-    private static final ConfigDef DEFINITIONS = BatchConfigs.define(AcceptedConfigs.definitions())
+    private static final ConfigDef DEFINITIONS = TieringConfigs.define(
+                    BatchConfigs.define(AcceptedConfigs.definitions()))
             .define(
                     TopicConfig.MESSAGE_TIMESTAMP_TYPE_CONFIG,
                     ConfigDef.Type.STRING,

@@ -94,7 +94,11 @@ final class TopicDecisions {
         Optional<Refusal> refusal = TopicRules.checkNewName(command.getName(), draft.before())
                 .or(() -> checkNewPartitions(
                         command.getPartitions(), command.getReplicationFactor(), nodeIds(command.getAssignmentsList())))
-                .or(() -> checkConfigs(command.getConfigsMap(), command.getReplicationFactor()));
+                .or(() -> checkConfigs(
+                        Map.of(),
+                        command.getConfigsMap(),
+                        draft.before().topicDefaults(),
+                        command.getReplicationFactor()));
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
         }
@@ -133,7 +137,8 @@ final class TopicDecisions {
         int count = command.getPartitions() == 0 ? topic.partitions().size() : command.getPartitions();
         int replicationFactor = replicationFactor(topic, draft.before());
         Optional<Refusal> refusal = checkUnset(command)
-                .or(() -> checkConfigs(configs, replicationFactor))
+                .or(() ->
+                        checkConfigs(topic.inherited(), configs, draft.before().topicDefaults(), replicationFactor))
                 .or(() -> checkMorePartitions(topic, count, command));
         if (refusal.isPresent()) {
             return draft.refused(refusal.get());
@@ -193,15 +198,17 @@ final class TopicDecisions {
     }
 
     private Optional<Refusal> conflict(RegisteredTopic topic, Map<String, String> defaults) {
-        return policy.checkConfigs(TopicConfigs.inherit(topic.configs(), defaults), topic.replicationFactor())
+        return checkConfigs(topic.inherited(), topic.configs(), defaults, topic.replicationFactor())
                 .map(refusal -> new Refusal(
                         refusal.code(),
                         "in topic \"" + topic.name() + "\", " + refusal.message(),
                         "change that topic first: " + ShellCommand.of("topic describe", topic.name())));
     }
 
-    private Optional<Refusal> checkConfigs(Map<String, String> configs, int replicationFactor) {
-        return policy.checkConfigs(TopicConfigs.inherit(configs, draft.before().topicDefaults()), replicationFactor);
+    private Optional<Refusal> checkConfigs(
+            Map<String, String> before, Map<String, String> own, Map<String, String> defaults, int replicationFactor) {
+        Map<String, String> after = TopicConfigs.inherit(own, defaults);
+        return policy.checkConfigs(after, replicationFactor).or(() -> policy.checkChange(before, own, after));
     }
 
     static Decision delete(MetadataDraft draft, UUID topicId) {

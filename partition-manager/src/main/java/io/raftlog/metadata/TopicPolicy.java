@@ -37,6 +37,12 @@ interface TopicPolicy {
     /** Validates all settings of a topic, including the inherited ones. Returns the first violation, if any. */
     Optional<Refusal> checkConfigs(Map<String, String> configs, int replicationFactor);
 
+    /** Validates the change of a topic whose new settings have passed {@link #checkConfigs}; see {@link TieringConfigs#check}. */
+    default Optional<Refusal> checkChange(
+            Map<String, String> before, Map<String, String> own, Map<String, String> after) {
+        return Optional.empty();
+    }
+
     /** Chooses the nodes of each new partition, the preferred leader first. They may exceed a node's capacity. */
     List<List<Integer>> place(NewPartitions partitions);
 }

@@ -74,6 +74,12 @@ public record TopicProposal(Command command, MetadataImage next, Optional<Refusa
         }
 
         @Override
+        public Optional<Refusal> checkChange(
+                Map<String, String> before, Map<String, String> own, Map<String, String> after) {
+            return TieringConfigs.check(before, own, after);
+        }
+
+        @Override
         public List<List<Integer>> place(NewPartitions partitions) {
             return new ReplicaPlacement(partitions).place(partitions.count(), partitions.replicationFactor());
         }

@@ -86,7 +86,6 @@ class TopicConfigsTest {
     @ParameterizedTest
     @CsvSource({
         "message.timestamp.type,BrokerTime,LogAppendTime",
-        "remote.storage.enable,true,remote storage is not supported",
         "min.insync.replicas,3,on 2 of 3 replicas",
     })
     void anUnsupportedValueIsRefusedWithTheReason(String key, String value, String reason) {

@@ -17,9 +17,9 @@ public enum Format {
      * an older node takes an unknown level in a file of a known version for damage, and quarantines the metadata.
      */
     METADATA_SNAPSHOT(1, 2),
-    /** A command in the Raft log of a partition. Version 2 may raise the level of its queues. */
+    /** A command in the Raft log of a partition. Version 2 may raise the level of its queues, truncate, and change remote segments. */
     PARTITION_COMMAND(1, 2),
-    /** The checkpoint of a partition, as a file and in a seed. Version 2 may have packed queues. */
+    /** The checkpoint of a partition, as a file and in a seed. Version 2 may have packed queues and remote segments. */
     PARTITION_CHECKPOINT(1, 2);
 
     /** The highest level that this build can read and write. */

@@ -14,6 +14,11 @@ record BatchesInMemory(ByteBuffer bytes) implements StoredBatches {
     }
 
     @Override
+    public boolean isInMemory() {
+        return true;
+    }
+
+    @Override
     public ByteBuffer read() {
         return bytes.duplicate();
     }

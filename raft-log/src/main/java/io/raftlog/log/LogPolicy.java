@@ -18,14 +18,15 @@ public record LogPolicy(
         long segmentMs,
         Optional<RetentionPolicy> retention,
         Optional<CompactionPolicy> compaction,
-        boolean mirror) {
-    /** The policy of a log that is no mirror. */
+        boolean mirror,
+        TieringPolicy tiering) {
+    /** The policy of a log that is no mirror, and is not tiered. */
     public LogPolicy(
             int segmentBytes,
             long segmentMs,
             Optional<RetentionPolicy> retention,
             Optional<CompactionPolicy> compaction) {
-        this(segmentBytes, segmentMs, retention, compaction, false);
+        this(segmentBytes, segmentMs, retention, compaction, false, TieringPolicy.OFF);
     }
 
     public LogPolicy {

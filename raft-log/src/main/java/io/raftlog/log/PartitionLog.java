@@ -116,8 +116,8 @@ public final class PartitionLog implements Closeable {
                 .map(present -> Math.min(present, recorded));
     }
 
-    /** Durably deletes all files of a log that is not open, so that it begins at offset 0 again. After a crash the call must be repeated. */
-    public static void deleteFiles(Disk disk, Path directory) throws IOException {
+    /** Durably deletes all files of a log that is not open, so that it begins again at an offset. After a crash the call must be repeated. */
+    public static void deleteFiles(Disk disk, Path directory, long startOffset) throws IOException {
         for (String name : disk.list(directory)) {
             if (SegmentFiles.baseOfLog(name)
                             .or(() -> SegmentFiles.baseOfIndex(name))
@@ -130,6 +130,10 @@ public final class PartitionLog implements Closeable {
             }
         }
         disk.syncDirectory(directory);
+        if (startOffset > 0) {
+            disk.create(new SegmentFiles(directory, startOffset).log()).close();
+            disk.syncDirectory(directory);
+        }
     }
 
     public Path directory() {
@@ -149,6 +153,11 @@ public final class PartitionLog implements Closeable {
     /** Base offset of the first segment. */
     public long startOffset() {
         return view.startOffset();
+    }
+
+    /** The base offset of the segment with an offset; that of the first or the last segment if none has it. */
+    public long segmentBaseOf(long offset) {
+        return view.segmentOf(offset).baseOffset();
     }
 
     /** Returns the log end offset, which is the base offset of the next appended batch. */

@@ -23,6 +23,11 @@ public interface StoredBatches extends Closeable {
 
     int sizeInBytes();
 
+    /** Whether the bytes take heap until this object is closed. */
+    default boolean isInMemory() {
+        return false;
+    }
+
     /** Returns all bytes. Batches in a file are copied into a new buffer. */
     ByteBuffer read() throws IOException;
 

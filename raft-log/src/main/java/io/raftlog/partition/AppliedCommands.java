@@ -1,5 +1,6 @@
 package io.raftlog.partition;
 
+import io.raftlog.log.remote.RemoteSegments;
 import io.raftlog.partition.queue.PartitionQueues;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.RecordBatch;
@@ -25,6 +26,7 @@ final class AppliedCommands {
     private volatile long nextOffset;
     private volatile long logStartOffset;
     private volatile long lastStableOffset;
+    private volatile RemoteSegments remote;
 
     private AppliedCommands(PartitionState state, @Nullable EntryPosition position) {
         this.state = state;
@@ -32,6 +34,7 @@ final class AppliedCommands {
         this.nextOffset = state.nextOffset();
         this.logStartOffset = state.logStartOffset();
         this.lastStableOffset = state.lastStableOffset();
+        this.remote = state.remote();
     }
 
     static AppliedCommands none() {
@@ -52,6 +55,7 @@ final class AppliedCommands {
         nextOffset = state.nextOffset();
         logStartOffset = state.logStartOffset();
         lastStableOffset = state.lastStableOffset();
+        remote = state.remote();
         return true;
     }
 
@@ -157,5 +161,16 @@ final class AppliedCommands {
 
     long logStartOffset() {
         return logStartOffset;
+    }
+
+    RemoteSegments remote() {
+        return remote;
+    }
+
+    /** The log start offset and the remote segments at one moment. */
+    record Start(long offset, RemoteSegments remote) {}
+
+    synchronized Start start() {
+        return new Start(logStartOffset, remote);
     }
 }

@@ -37,15 +37,19 @@ public final class CheckpointFile {
      * @param clusterLevel the latest cluster level that this node knows, which selects the file format
      */
     public void write(PartitionCheckpoint checkpoint, int clusterLevel) throws IOException {
-        file.write(Format.PARTITION_CHECKPOINT.at(clusterLevel), PartitionCheckpointCodec.encode(checkpoint));
+        file.write(formatOf(checkpoint, clusterLevel), PartitionCheckpointCodec.encode(checkpoint));
+    }
+
+    /** The node's metadata may lag behind the partition, and an older version must not take a tiered log for a damaged one. */
+    private static int formatOf(PartitionCheckpoint checkpoint, int clusterLevel) {
+        return Format.PARTITION_CHECKPOINT.at(
+                checkpoint.remote().hasUploaded() ? Math.max(clusterLevel, ReplicaTiering.LEVEL) : clusterLevel);
     }
 
     /** Serializes a checkpoint in the file format, to send it as part of a seed. */
     static byte[] bytesOf(PartitionCheckpoint checkpoint, int clusterLevel) {
         return ChecksummedFile.framed(
-                        MAGIC,
-                        Format.PARTITION_CHECKPOINT.at(clusterLevel),
-                        PartitionCheckpointCodec.encode(checkpoint))
+                        MAGIC, formatOf(checkpoint, clusterLevel), PartitionCheckpointCodec.encode(checkpoint))
                 .array();
     }
 

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -71,6 +72,24 @@ public interface LocalPartition {
     /** See {@link io.raftlog.log.RetentionPolicy#percentUsed}. Throws {@link java.io.UncheckedIOException}. */
     default int retentionPercent(long offset, long nowMs) {
         return 0;
+    }
+
+    /** {@link RemoteStatus#NONE} unless the partition is or was tiered. */
+    default RemoteStatus remoteStatus() {
+        return RemoteStatus.NONE;
+    }
+
+    /** See {@link ReplicaTiering#hasBacklog}. */
+    default boolean hasTieringBacklog() {
+        return false;
+    }
+
+    /** Throws an {@link java.io.UncheckedIOException} while a recovery has left it open where a tiered log begins. */
+    default void requireLogStart() {}
+
+    /** Estimates, without a download, the timestamp of a record that is only in the bucket. Empty for any other offset. */
+    default OptionalLong remoteTimestampNear(long offset) {
+        return OptionalLong.empty();
     }
 
     default Set<Integer> inSyncFollowers() {

@@ -8,6 +8,7 @@ import io.raftlog.log.LogPolicy;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.RetentionPolicy;
 import io.raftlog.log.SegmentInfo;
+import io.raftlog.log.TieringPolicy;
 import io.raftlog.log.compaction.CleaningResult;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.log.disk.CorruptLogException;
@@ -66,6 +67,9 @@ public final class LogMaintainer {
      */
     private static final int SEGMENT_FRACTION = 16;
 
+    /** This many remote segments take as much heap as a local one. */
+    static final int REMOTE_SEGMENTS_PER_SEGMENT = 6;
+
     private final PartitionId id;
     private final PartitionStateMachine machine;
     private final LongFunction<CompletableFuture<AppendResult>> advance;
@@ -123,6 +127,16 @@ public final class LogMaintainer {
             policy = newPolicy;
             updateSegmentBytes(log());
         }
+    }
+
+    TieringPolicy tiering() {
+        LogPolicy current = policy;
+        return current == null ? TieringPolicy.OFF : current.tiering();
+    }
+
+    /** Whether the remote segments take less heap than the segment limit allows a log. */
+    boolean isBelowRemoteLimit() {
+        return machine.applied().remote().segments().size() / REMOTE_SEGMENTS_PER_SEGMENT < segmentLimit;
     }
 
     /**
@@ -188,7 +202,7 @@ public final class LogMaintainer {
         List<SegmentInfo> segments = log().segments();
         SegmentInfo active = segments.get(segments.size() - 1);
         boolean requested = requestedUpTo > active.baseOffset();
-        if ((requested || current.shouldRoll(active, nowMs))
+        if ((requested || current.shouldRoll(active, nowMs) || isPastLocalRetention(segments, nowMs))
                 && mayRoll(active, requested || current.compaction().isPresent())) {
             log().roll();
         }
@@ -196,12 +210,31 @@ public final class LogMaintainer {
             long start = machine.logStartOffset();
             long target = current.retention()
                     .get()
-                    .startOffset(segments, start, machine.lastStableOffset().offset(), nowMs);
+                    .startOffset(
+                            machine.tieredLog().segments(),
+                            start,
+                            machine.lastStableOffset().offset(),
+                            nowMs);
             if (target > start) {
                 advanceStart(start, target);
             }
         }
+        long localStart =
+                Math.min(log().startOffset(), machine.applied().remote().endOffset());
+        if (machine.leaderTerm() != 0
+                && current.tiering().mode() == TieringPolicy.Mode.DELETE
+                && localStart > machine.logStartOffset()
+                && advancing.isDone()) {
+            advanceStart(machine.logStartOffset(), localStart);
+        }
         deleteBelowStart();
+    }
+
+    /** As in Kafka, a segment that should leave the disk is sealed, so that it is uploaded. */
+    private boolean isPastLocalRetention(List<SegmentInfo> segments, long nowMs) {
+        return tiering().mode() == TieringPolicy.Mode.ON
+                && tiering().localStartOffset(segments, nowMs)
+                        > segments.get(segments.size() - 1).baseOffset();
     }
 
     /** See {@link RetentionPolicy#percentUsed}; 0 if the log has no retention. */
@@ -209,7 +242,7 @@ public final class LogMaintainer {
         LogPolicy current = policy;
         return current == null || current.retention().isEmpty()
                 ? 0
-                : current.retention().get().percentUsed(log().segments(), offset, nowMs);
+                : current.retention().get().percentUsed(machine.tieredLog().segments(), offset, nowMs);
     }
 
     /**
@@ -324,7 +357,8 @@ public final class LogMaintainer {
      */
     private void proposeEmptyEntry(long highWatermark) {
         releasedBelow = highWatermark;
-        emptyEntry = advance.apply(machine.logStartOffset()).thenAccept(result -> {
+        // Not the current offset, because a restore from the bucket may lower that meanwhile.
+        emptyEntry = advance.apply(0).thenAccept(result -> {
             if (!(result instanceof AppendResult.Appended)) {
                 releasedBelow = 0;
             }
@@ -340,7 +374,11 @@ public final class LogMaintainer {
 
     private Optional<CompactionPolicy.Work> compactionWork(long limit, long nowMs) throws IOException {
         LogPolicy current = policy;
-        if (current == null || current.compaction().isEmpty()) {
+        // After tiering has ended, this replica may still read objects. Removing a tombstone after them would bring a
+        // key back.
+        if (current == null
+                || current.compaction().isEmpty()
+                || machine.tieredLog().remoteSegmentOf(machine.logStartOffset()).isPresent()) {
             return Optional.empty();
         }
         // Compaction cannot pass a damaged batch, which may have a tombstone or a marker.
@@ -414,8 +452,13 @@ public final class LogMaintainer {
         return requestedUpTo > firstDirtyOffset();
     }
 
-    long firstDirtyOffset() throws IOException {
-        return Math.max(progress().firstDirtyOffset(), log().startOffset());
+    private long firstDirtyOffset() throws IOException {
+        return Math.max(compactedBelow(), log().startOffset());
+    }
+
+    /** The offset below which this replica has compacted its log. */
+    long compactedBelow() throws IOException {
+        return progress().firstDirtyOffset();
     }
 
     private CompactionProgress progress() throws IOException {
@@ -435,7 +478,8 @@ public final class LogMaintainer {
                 : PartitionCheckpoint.NO_COMPACTION_LIMIT;
     }
 
-    private long touchableOffset() {
+    /** The offset below which neither the Raft log nor an open transaction needs the segments. */
+    long touchableOffset() {
         // Compaction stops at the last stable offset, because it must know the outcome of each record's transaction.
         return Math.min(machine.lastStableOffset().offset(), firstReplicatedOffset.getAsLong());
     }

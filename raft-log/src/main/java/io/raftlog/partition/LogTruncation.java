@@ -31,8 +31,9 @@ final class LogTruncation {
             return;
         }
         long offset = truncated.get().nextOffset();
-        if (offset == 0) {
-            PartitionLog.deleteFiles(disk, directory);
+        // The records below the offset are in the bucket if the local log begins after it.
+        if (offset == 0 || PartitionLog.startOffsetIn(disk, directory).orElse(Long.MAX_VALUE) > offset) {
+            PartitionLog.deleteFiles(disk, directory, offset);
         }
         try (PartitionLog log =
                 PartitionLog.open(directory, settings, disk, truncated.get().extent())) {

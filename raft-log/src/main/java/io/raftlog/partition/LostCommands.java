@@ -7,6 +7,7 @@ import io.raftlog.log.PartitionLog;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
+import io.raftlog.log.remote.RemoteSegments;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.v1.StoredQueues;
 import io.raftlog.raft.EntryPosition;
@@ -134,7 +135,8 @@ public final class LostCommands {
                 new ProducerTable(),
                 before.queues(),
                 before.truncatedTerm(),
-                before.compactionLimit());
+                before.compactionLimit(),
+                before.remote());
         return Optional.of(new Skip(checkpoint, before.nextOffset(), Math.max(term, lastEpoch), offset));
     }
 
@@ -146,7 +148,10 @@ public final class LostCommands {
                 offset,
                 List.of(),
                 new ProducerTable(),
-                StoredQueues.getDefaultInstance());
+                StoredQueues.getDefaultInstance(),
+                0,
+                PartitionCheckpoint.NO_COMPACTION_LIMIT,
+                offset == 0 ? RemoteSegments.NONE : RemoteSegments.LOST);
     }
 
     private static boolean isEmptiedMarker(RecordBatch batch) {

@@ -11,6 +11,7 @@ import io.raftlog.partition.seed.SeedMarker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A replica's open files, together with its applied state. Installing a seed (a copy of another replica's files)
@@ -18,9 +19,15 @@ import java.util.Optional;
  *
  * @param seeded whether the checkpoint came from another node. If so, the local Raft log may end before the
  *     checkpoint's last entry
+ * @param remoteOnlyLimit the {@link PartitionCheckpoint#remoteOnlyLimit} of the last durable checkpoint
  */
 record OpenFiles(
-        PartitionLog log, WriteQueue writes, CheckpointFile checkpointFile, AppliedCommands applied, boolean seeded) {
+        PartitionLog log,
+        WriteQueue writes,
+        CheckpointFile checkpointFile,
+        AppliedCommands applied,
+        boolean seeded,
+        AtomicLong remoteOnlyLimit) {
 
     /**
      * @param restored the checkpoint read from {@code checkpointFile}. {@code log} must have all records below the
@@ -30,7 +37,14 @@ record OpenFiles(
             PartitionLog log, CheckpointFile checkpointFile, Optional<PartitionCheckpoint> restored, boolean seeded) {
         AppliedCommands applied = restored.map(AppliedCommands::upTo).orElseGet(AppliedCommands::none);
         log.inspection().expectEpochs(applied::epochOf);
-        return new OpenFiles(log, new WriteQueue(log), checkpointFile, applied, seeded);
+        return new OpenFiles(
+                log,
+                new WriteQueue(log),
+                checkpointFile,
+                applied,
+                seeded,
+                new AtomicLong(
+                        restored.map(PartitionCheckpoint::remoteOnlyLimit).orElse(0L)));
     }
 
     /** Opens or creates the files, after completing any seed installation or truncation that a crash interrupted. */

@@ -2,6 +2,7 @@ package io.raftlog.partition;
 
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.raftlog.log.remote.RemoteSegments;
 import io.raftlog.partition.v1.StoredCheckpoint;
 import io.raftlog.raft.EntryPosition;
 import java.nio.ByteBuffer;
@@ -28,6 +29,9 @@ public final class PartitionCheckpointCodec {
         if (checkpoint.queues().getSerializedSize() > 0) {
             stored.setQueues(checkpoint.queues());
         }
+        if (!checkpoint.remote().equals(RemoteSegments.NONE)) {
+            stored.setRemote(checkpoint.remote().toProto());
+        }
         return ByteBuffer.wrap(stored.build().toByteArray());
     }
 
@@ -50,9 +54,8 @@ public final class PartitionCheckpointCodec {
                     ProducerTable.of(stored.getProducers()),
                     stored.getQueues(),
                     stored.getTruncatedTerm(),
-                    stored.hasCompactionLimit()
-                            ? stored.getCompactionLimit()
-                            : PartitionCheckpoint.NO_COMPACTION_LIMIT);
+                    stored.hasCompactionLimit() ? stored.getCompactionLimit() : PartitionCheckpoint.NO_COMPACTION_LIMIT,
+                    RemoteSegments.of(stored.getRemote()));
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalArgumentException("not a checkpoint: " + e.getMessage(), e);
         }

@@ -1,6 +1,7 @@
 package io.raftlog.partition;
 
 import io.raftlog.partition.v1.QueueChanges;
+import io.raftlog.partition.v1.RemoteChange;
 import java.util.List;
 
 /**
@@ -30,6 +31,8 @@ sealed interface PartitionLogCommand {
         R truncate(Truncate command);
 
         R limitCompaction(LimitCompaction command);
+
+        R changeRemote(ChangeRemote command);
     }
 
     /**
@@ -114,6 +117,14 @@ sealed interface PartitionLogCommand {
         @Override
         public <R> R match(Cases<R> cases) {
             return cases.limitCompaction(this);
+        }
+    }
+
+    /** Changes the list of the segments that are in the bucket; see {@link ReplicaTiering}. */
+    record ChangeRemote(long term, RemoteChange change) implements PartitionLogCommand {
+        @Override
+        public <R> R match(Cases<R> cases) {
+            return cases.changeRemote(this);
         }
     }
 }

@@ -8,10 +8,12 @@ import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
 import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
+import io.raftlog.partition.PartitionLogCommand.ChangeRemote;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
 import io.raftlog.partition.PartitionLogCommand.LimitCompaction;
 import io.raftlog.partition.PartitionLogCommand.Truncate;
 import io.raftlog.partition.v1.QueueChanges;
+import io.raftlog.partition.v1.RemoteChange;
 import io.raftlog.record.TransactionMarker;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -29,6 +31,7 @@ import java.util.List;
  *                               | forget:  offset 8
  *                               | queues:  QueueChanges in Protocol Buffers
  *                               | truncate, limit compaction: offset 8
+ *                               | remote:  RemoteChange in Protocol Buffers
  *   batch:  size 4 | count 4 | crc 4 | max timestamp 8 | producer id 8 | producer epoch 2 | base sequence 4
  *   part:   index of the batch in the list above 4 | number 8 | kind 1 | first offset 8 | last stable offset 8
  *           kind: 0 records, 1 commit, 2 abort; the two offsets are 0 for records
@@ -47,6 +50,7 @@ final class PartitionLogCommandCodec {
     private static final byte CHANGE_QUEUES = 5;
     private static final byte TRUNCATE = 6;
     private static final byte LIMIT_COMPACTION = 7;
+    private static final byte CHANGE_REMOTE = 8;
     private static final byte RECORDS = 0;
     private static final byte COMMIT = 1;
     private static final byte ABORT = 2;
@@ -131,6 +135,14 @@ final class PartitionLogCommandCodec {
                         .putLong(limit.offset())
                         .flip();
             }
+
+            @Override
+            public ByteBuffer changeRemote(ChangeRemote remote) {
+                byte[] change = remote.change().toByteArray();
+                return begin(version, CHANGE_REMOTE, remote.term(), change.length)
+                        .put(change)
+                        .flip();
+            }
         });
     }
 
@@ -199,6 +211,7 @@ final class PartitionLogCommandCodec {
                     new ChangeQueues(term, version == 1 ? withoutLevel2(queueChanges(in)) : queueChanges(in));
                 case TRUNCATE -> new Truncate(term, level2Offset(version, in));
                 case LIMIT_COMPACTION -> new LimitCompaction(term, level2Offset(version, in));
+                case CHANGE_REMOTE -> new ChangeRemote(term, remoteChange(version, in));
                 default -> throw new IllegalArgumentException("partition command of unknown kind " + kind);
             };
             if (in.hasRemaining()) {
@@ -217,6 +230,20 @@ final class PartitionLogCommandCodec {
             throw new IllegalArgumentException("partition command of version " + version + " with offset " + offset);
         }
         return offset;
+    }
+
+    private static RemoteChange remoteChange(byte version, ByteBuffer in) {
+        try {
+            RemoteChange change = RemoteChange.parseFrom(in.slice());
+            in.position(in.limit());
+            if (version < 2 || !(change.hasAdded() || change.hasRestored())) {
+                throw new IllegalArgumentException(
+                        "partition command of version " + version + " with an unknown change of remote segments");
+            }
+            return change;
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalArgumentException("partition command with a malformed change of remote segments", e);
+        }
     }
 
     private static QueueChanges queueChanges(ByteBuffer in) {

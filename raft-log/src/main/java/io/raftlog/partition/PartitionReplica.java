@@ -6,10 +6,10 @@ import io.raftlog.log.CommittedBatches;
 import io.raftlog.log.LogClosedException;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.OffsetDeletedException;
-import io.raftlog.log.PartitionLog;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.log.remote.Bucket;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.LimitCompaction;
@@ -33,6 +33,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -43,13 +44,19 @@ import org.jspecify.annotations.Nullable;
  * This node's replica of a partition, as the request handlers use it. Appends and reads are served by the leader; a
  * follower refuses them with NOT_LEADER, except in {@link #fetchAsFollower}.
  *
- * <p>Thread-safe. No method blocks for longer than a read from disk.
+ * <p>Thread-safe. No method blocks for longer than a read from disk. A read of records that are only in the bucket throws an {@link
+ * UncheckedIOException} with a {@link RemoteReadException} until they are downloaded.
  */
 public final class PartitionReplica implements LocalPartition {
     /** @param producers supplies the throttle of each partition */
-    public record Settings(LogSettings log, Function<PartitionId, ProducerThrottle> producers, ProposalRounds rounds) {
+    public record Settings(
+            LogSettings log, Function<PartitionId, ProducerThrottle> producers, ProposalRounds rounds, Bucket bucket) {
         public Settings(int segmentBytes, int indexIntervalBytes) {
-            this(new LogSettings(segmentBytes, indexIntervalBytes), id -> ProducerThrottle.NONE, ProposalRounds.NONE);
+            this(
+                    new LogSettings(segmentBytes, indexIntervalBytes),
+                    id -> ProducerThrottle.NONE,
+                    ProposalRounds.NONE,
+                    Bucket.NONE);
         }
     }
 
@@ -114,12 +121,14 @@ public final class PartitionReplica implements LocalPartition {
     private final LogMaintainer maintainer;
 
     private final ReplicaRepair repair;
+    private final ReplicaTiering tiering;
 
     private PartitionReplica(PartitionId id, PartitionStateMachine machine) {
         this.id = id;
         this.machine = machine;
         this.maintainer = new LogMaintainer(id, machine, this::advanceLogStart, machine::firstReplicatedOffset);
         this.repair = new ReplicaRepair(machine, maintainer);
+        this.tiering = new ReplicaTiering(id, machine, maintainer);
     }
 
     /**
@@ -152,7 +161,8 @@ public final class PartitionReplica implements LocalPartition {
         var limits = new PartitionLeader.Limits(
                 MAX_ENTRY_BYTES, MAX_ENTRIES_IN_FLIGHT, settings.producers().apply(id), settings.rounds());
         var files = OpenFiles.open(directory, settings.log(), disk);
-        return new PartitionReplica(id, new PartitionStateMachine(id, files, limits, executor, seed));
+        return new PartitionReplica(
+                id, new PartitionStateMachine(id, files, limits, executor, seed, settings.bucket()));
     }
 
     /** The state machine for the Raft host. */
@@ -268,6 +278,9 @@ public final class PartitionReplica implements LocalPartition {
         if (machine.leaderTerm() == 0) {
             return new FetchResult.Refused(notLeader(), highWatermark, logStart);
         }
+        if (offset < logStart) {
+            requireLogStart();
+        }
         if (offset < logStart || offset > highWatermark) {
             var refusal = Refusal.of(
                     ErrorCode.OFFSET_OUT_OF_RANGE,
@@ -275,7 +288,8 @@ public final class PartitionReplica implements LocalPartition {
             return new FetchResult.Refused(refusal, highWatermark, logStart);
         }
         try {
-            CommittedBatches found = find(machine.log(), offset, maxBytes, isolation, lastStableOffset, readableEnd());
+            CommittedBatches found =
+                    find(machine.tieredLog(), offset, maxBytes, isolation, lastStableOffset, readableEnd());
             return new FetchResult.Fetched(highWatermark, logStart, found.batches(), lastStableOffset, found.aborted());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -302,7 +316,13 @@ public final class PartitionReplica implements LocalPartition {
             // batches of an earlier leader at these offsets, or lack an abort marker.
             CommittedBatches found = files.writes().hasUnwrittenBelow(highWatermark)
                     ? CommittedBatches.NONE
-                    : find(files.log(), offset, maxBytes, isolation, lastStableOffset, highWatermark);
+                    : find(
+                            new TieredLog(files, machine.remote()),
+                            offset,
+                            maxBytes,
+                            isolation,
+                            lastStableOffset,
+                            highWatermark);
             return new FetchResult.Fetched(highWatermark, logStart, found.batches(), lastStableOffset, found.aborted());
         } catch (LogClosedException | OffsetDeletedException gone) {
             return new FetchResult.Refused(notLeader(), highWatermark, logStart);
@@ -312,14 +332,13 @@ public final class PartitionReplica implements LocalPartition {
     }
 
     private static CommittedBatches find(
-            PartitionLog log, long offset, int maxBytes, Isolation isolation, long lastStableOffset, long endOffset)
+            TieredLog log, long offset, int maxBytes, Isolation isolation, long lastStableOffset, long endOffset)
             throws IOException {
         if (maxBytes == 0) {
             return CommittedBatches.NONE;
         }
-        return isolation == Isolation.READ_COMMITTED
-                ? log.findCommitted(offset, lastStableOffset, maxBytes)
-                : new CommittedBatches(log.find(offset, endOffset, maxBytes), List.of());
+        return log.find(
+                offset, isolation == Isolation.READ_COMMITTED ? lastStableOffset : endOffset, maxBytes, isolation);
     }
 
     /**
@@ -381,7 +400,8 @@ public final class PartitionReplica implements LocalPartition {
     @Override
     public Optional<TimedOffset> offsetForTime(long timestampMs) {
         try {
-            return machine.log()
+            tiering.requireLogStart();
+            return machine.tieredLog()
                     .offsetForTime(timestampMs, machine.logStartOffset(), readableEnd())
                     .map(found -> new TimedOffset(found.offset(), found.timestamp()));
         } catch (IOException e) {
@@ -420,13 +440,15 @@ public final class PartitionReplica implements LocalPartition {
             return end;
         }
         try {
-            long lowest = Math.max(machine.logStartOffset(), maintainer.firstDirtyOffset());
+            long lowest = Math.max(machine.logStartOffset(), maintainer.compactedBelow());
+            TieredLog log = machine.tieredLog();
             for (long point = offset; point >= lowest; ) {
                 long earlier;
-                try (StoredBatches found = machine.log().find(point, end, 1)) {
+                try (StoredBatches found =
+                        log.find(point, end, 1, Isolation.READ_UNCOMMITTED).batches()) {
                     earlier = RecordBatches.in(found.read()).iterator().next().baseOffset();
                 }
-                for (AbortedTransaction aborted : machine.log().abortedIn(earlier, earlier + 1)) {
+                for (AbortedTransaction aborted : log.abortedAt(earlier)) {
                     earlier = Math.min(earlier, aborted.firstOffset());
                 }
                 if (earlier == point) {
@@ -500,7 +522,8 @@ public final class PartitionReplica implements LocalPartition {
     @Override
     public Optional<TimedOffset> largestTimestamp() {
         try {
-            return machine.log()
+            tiering.requireLogStart();
+            return machine.tieredLog()
                     .offsetOfLargestTimestamp(machine.logStartOffset(), readableEnd())
                     .map(found -> new TimedOffset(found.offset(), found.timestamp()));
         } catch (IOException e) {
@@ -555,7 +578,9 @@ public final class PartitionReplica implements LocalPartition {
 
     /** Estimates the bytes of the log from this offset on, without reading the disk. */
     public long bytesFrom(long offset) {
-        return machine.log().bytesFrom(offset);
+        // A seed leaves out what is in the bucket.
+        return machine.log()
+                .bytesFrom(Math.max(offset, machine.applied().remote().endOffset()));
     }
 
     /**
@@ -594,6 +619,38 @@ public final class PartitionReplica implements LocalPartition {
         }
     }
 
+    /** The uploads of this replica, and the deletion of its local segments. */
+    public ReplicaTiering tiering() {
+        return tiering;
+    }
+
+    @Override
+    public RemoteStatus remoteStatus() {
+        return tiering.isActive() ? tiering.status() : RemoteStatus.NONE;
+    }
+
+    @Override
+    public boolean hasTieringBacklog() {
+        return tiering.hasBacklog();
+    }
+
+    @Override
+    public void requireLogStart() {
+        try {
+            tiering.requireLogStart();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public OptionalLong remoteTimestampNear(long offset) {
+        return machine.tieredLog().remoteSegmentOf(offset).stream()
+                .filter(segment -> offset >= logStartOffset())
+                .mapToLong(segment -> segment.timestampNear(offset))
+                .findAny();
+    }
+
     /** Scrub and repair of this replica's files. */
     public ReplicaRepair repair() {
         return repair;
@@ -608,8 +665,10 @@ public final class PartitionReplica implements LocalPartition {
         return maintainer.isBelowSegmentLimit();
     }
 
+    /** The number of local segments, plus as many as take the heap of the remote ones. */
     public int segmentCount() {
-        return machine.log().segmentCount();
+        return machine.log().segmentCount()
+                + machine.applied().remote().segments().size() / LogMaintainer.REMOTE_SEGMENTS_PER_SEGMENT;
     }
 
     /** The heap bytes that the log's indexes use. */

@@ -1,13 +1,17 @@
 package io.raftlog.partition;
 
+import io.raftlog.log.remote.RemoteSegment;
+import io.raftlog.log.remote.RemoteSegments;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
 import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
+import io.raftlog.partition.PartitionLogCommand.ChangeRemote;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
 import io.raftlog.partition.PartitionLogCommand.LimitCompaction;
 import io.raftlog.partition.PartitionLogCommand.Truncate;
 import io.raftlog.partition.queue.PartitionQueues;
+import io.raftlog.partition.v1.RemoteChange;
 import io.raftlog.partition.v1.StoredQueues;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.TransactionMarker;
@@ -22,7 +26,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition's state apart from its records: log start and end, leader epochs, producer sequences, transactions and queues.
+ * A partition's state apart from its records: log start and end, leader epochs, producer sequences, transactions, queues and remote segments.
  * Pure: no files, clock or randomness, so all replicas that apply the same commands have equal state.
  *
  * <p>A leader has two instances. The applied state changes when commands are applied, as on every replica. The
@@ -43,6 +47,7 @@ final class PartitionState {
     private long logStartOffset;
     private long truncatedTerm;
     private long compactionLimit = PartitionCheckpoint.NO_COMPACTION_LIMIT;
+    private RemoteSegments remote = RemoteSegments.NONE;
 
     PartitionState() {
         this(new ProducerTable(), StoredQueues.getDefaultInstance(), List.of(), List.of(), 0, 0);
@@ -78,6 +83,7 @@ final class PartitionState {
                 checkpoint.logStartOffset());
         state.truncatedTerm = checkpoint.truncatedTerm();
         state.compactionLimit = checkpoint.compactionLimit();
+        state.remote = checkpoint.remote();
         return state;
     }
 
@@ -91,7 +97,8 @@ final class PartitionState {
                 producers(),
                 queues.toProto(),
                 truncatedTerm,
-                compactionLimit);
+                compactionLimit,
+                remote);
     }
 
     /** All producers. Only the applied state can list them. */
@@ -107,6 +114,7 @@ final class PartitionState {
                 producers().copy(), queues.toProto(), epochs, openTransactions, nextOffset, logStartOffset);
         copy.truncatedTerm = truncatedTerm;
         copy.compactionLimit = compactionLimit;
+        copy.remote = remote;
         return copy;
     }
 
@@ -137,6 +145,10 @@ final class PartitionState {
     /** See {@link PartitionCheckpoint#compactionLimit}. */
     long compactionLimit() {
         return compactionLimit;
+    }
+
+    RemoteSegments remote() {
+        return remote;
     }
 
     /** First offset of the log. */
@@ -253,7 +265,10 @@ final class PartitionState {
 
             @Override
             public PartitionState advanceLogStart(AdvanceLogStart advance) {
-                logStartOffset = Math.max(logStartOffset, Math.min(advance.offset(), nextOffset));
+                if (Math.min(advance.offset(), nextOffset) > logStartOffset) {
+                    logStartOffset = Math.min(advance.offset(), nextOffset);
+                    remote = remote.from(logStartOffset);
+                }
                 queues.advanceLogStart(logStartOffset);
                 forgetEpochsBelowStart();
                 return PartitionState.this;
@@ -288,7 +303,29 @@ final class PartitionState {
                 compactionLimit = limit.offset();
                 return PartitionState.this;
             }
+
+            @Override
+            public PartitionState changeRemote(ChangeRemote command) {
+                apply(command.change());
+                return PartitionState.this;
+            }
         });
+    }
+
+    private void apply(RemoteChange change) {
+        if (change.hasAdded()) {
+            if (change.getAdded().getEndOffset() <= nextOffset) {
+                remote = remote.plus(RemoteSegment.of(change.getAdded()), logStartOffset);
+            }
+            return;
+        }
+        remote.after(RemoteSegments.of(change.getRestored().getOlder()), logStartOffset)
+                .ifPresent(restored -> {
+                    remote = restored;
+                    logStartOffset =
+                            Math.min(logStartOffset, change.getRestored().getLogStartOffset());
+                    queues.lowerLogStart(logStartOffset);
+                });
     }
 
     /** The queues keep their state: the same records may be appended again, and otherwise the mirror replaces it. */
@@ -298,6 +335,7 @@ final class PartitionState {
         }
         nextOffset = offset;
         logStartOffset = Math.min(logStartOffset, offset);
+        remote = remote.cutTo(logStartOffset, offset);
         queues.lowerLogStart(logStartOffset);
         epochs.removeIf(epoch -> epoch.startOffset() >= offset);
         producers().removeIf(producer -> true);
@@ -357,6 +395,7 @@ final class PartitionState {
                 && logStartOffset == that.logStartOffset
                 && truncatedTerm == that.truncatedTerm
                 && compactionLimit == that.compactionLimit
+                && remote.equals(that.remote)
                 && epochs.equals(that.epochs)
                 && queues.toProto().equals(that.queues.toProto())
                 && producers.equals(that.producers);

@@ -5,6 +5,8 @@ import com.google.common.collect.Iterators;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.remote.Bucket;
+import io.raftlog.log.remote.RemoteLog;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
@@ -81,6 +83,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
      */
     private volatile long obsoleteBelow;
 
+    /** The offset below which tiering wants to delete local segments, once a checkpoint allows it. */
+    private volatile long wantedRemoteOnly;
+
     /** Whether the Raft log may have entries whose records are truncated, and so cannot be sent to a follower. */
     private volatile boolean hasTruncatedEntries;
 
@@ -89,6 +94,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     private volatile @Nullable RaftGroupHandle group;
 
+    private final RemoteLog remote;
     private final LongFunction<QueueLeader> newQueueLeader;
 
     /** Null unless this replica leads. */
@@ -100,7 +106,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
             OpenFiles files,
             PartitionLeader.Limits limits,
             Executor executor,
-            @Nullable ReplicaSeed seed) {
+            @Nullable ReplicaSeed seed,
+            Bucket bucket) {
+        this.remote = new RemoteLog(bucket, id);
         this.id = id;
         this.files = files;
         this.seed = seed;
@@ -113,6 +121,23 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     PartitionLog log() {
         return files.log();
+    }
+
+    RemoteLog remote() {
+        return remote;
+    }
+
+    /** The local and remote records of the current files. */
+    TieredLog tieredLog() {
+        return new TieredLog(files, remote);
+    }
+
+    /** Requests a checkpoint whose {@link PartitionCheckpoint#remoteOnlyLimit} reaches an offset. The applied state must allow that. */
+    void requestRemoteOnlyBelow(long offset) {
+        wantedRemoteOnly = offset;
+        if (awaitsPurge()) {
+            group().requestPurge();
+        }
     }
 
     /** The current files. A seed replaces and closes them, so callers must not keep the result. */
@@ -427,6 +452,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         firstReplicatedOffset = 0;
         recoveredEndOffset = 0;
         obsoleteBelow = 0;
+        wantedRemoteOnly = 0;
         unreadableBelow = 0;
         highWatermark.reset(truncated.applied().nextOffset());
         lastStableOffset.reset(truncated.applied().lastStableOffset());
@@ -584,7 +610,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public boolean awaitsPurge() {
-        return hasTruncatedEntries || obsoleteBelow() > firstReplicatedOffset;
+        return hasTruncatedEntries
+                || obsoleteBelow() > firstReplicatedOffset
+                || wantedRemoteOnly > Math.max(files.remoteOnlyLimit().get(), logStartOffset());
     }
 
     /**
@@ -689,6 +717,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
             }
             log.saveIndexesBelow(state.nextOffset());
             current.checkpointFile().write(state, group().clusterLevel());
+            current.remoteOnlyLimit().set(state.remoteOnlyLimit());
         }
     }
 }

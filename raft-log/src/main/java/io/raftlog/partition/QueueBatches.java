@@ -3,10 +3,11 @@ package io.raftlog.partition;
 import io.raftlog.log.CommittedBatches;
 import io.raftlog.log.LogClosedException;
 import io.raftlog.log.OffsetDeletedException;
-import io.raftlog.log.PartitionLog;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.log.compaction.AbortedRecords;
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.remote.DownloadPendingException;
+import io.raftlog.log.remote.RemoteSegment;
 import io.raftlog.partition.queue.QueueReader;
 import io.raftlog.partition.queue.QueueReader.Batch;
 import io.raftlog.partition.queue.QueueReader.Run;
@@ -19,10 +20,15 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +51,16 @@ public final class QueueBatches implements QueueReader {
     /** A long run of aborted batches takes several acquisitions, so that acknowledgements get their turn. */
     private static final int MAX_TOTAL_BYTES = 4 << 20;
 
-    private final PartitionLog log;
+    /** An acquisition starts no more downloads for retries than this. Then it goes on with the local records. */
+    private static final int MAX_DOWNLOADS = 4;
+
+    private static final long FAILED_DOWNLOAD_BACKOFF_MS = 1_000;
+
+    private final TieredLog log;
+    private final List<Supplier<CompletableFuture<Void>>> downloads = new ArrayList<>();
+    /** The end offsets of the segments that are being downloaded. One that has failed does not count, or it would hold up all later ones. */
+    private final Set<Long> pending = new HashSet<>();
+
     private final Isolation isolation;
     private final long endOffset;
     private final Response response;
@@ -57,7 +72,7 @@ public final class QueueBatches implements QueueReader {
     private boolean isKept;
     private int totalBytes;
 
-    QueueBatches(PartitionLog log, Isolation isolation, long endOffset, Response response) {
+    QueueBatches(TieredLog log, Isolation isolation, long endOffset, Response response) {
         this.log = log;
         this.isolation = isolation;
         this.endOffset = endOffset;
@@ -87,13 +102,40 @@ public final class QueueBatches implements QueueReader {
             isKept = false;
             described = Optional.of(new Batch(batch.nextOffset(), batch.maxTimestamp(), recordsOf(batch)));
             return described;
-        } catch (OffsetDeletedException | LogClosedException gone) {
+        } catch (OffsetDeletedException | LogClosedException | DownloadPendingException notNow) {
             return Optional.empty();
         } catch (CorruptBatchException e) {
             return unreadable(new CorruptLogException(log.directory(), offset, e));
         } catch (IOException e) {
             return unreadable(e);
         }
+    }
+
+    @Override
+    public long firstAvailable(long offset) {
+        long localStart = log.localStartOffset();
+        if (offset >= localStart || pending.size() >= MAX_DOWNLOADS) {
+            return Math.max(offset, localStart);
+        }
+        long end = Math.min(
+                localStart,
+                log.remoteSegmentOf(offset).map(RemoteSegment::endOffset).orElse(localStart));
+        try {
+            log.require(offset);
+            return offset;
+        } catch (DownloadPendingException download) {
+            pending.add(end);
+            downloads.add(download::ready);
+        } catch (IOException reportedByHealth) {
+            downloads.add(() -> new CompletableFuture<Void>()
+                    .completeOnTimeout(null, FAILED_DOWNLOAD_BACKOFF_MS, TimeUnit.MILLISECONDS));
+        }
+        return end;
+    }
+
+    /** Each supplies a future after which a record that was not {@linkplain #firstAvailable available} may be. */
+    List<Supplier<CompletableFuture<Void>>> downloads() {
+        return downloads;
     }
 
     /** The records before the damage are delivered. The next acquisition begins at it, and reports it. */
@@ -116,9 +158,7 @@ public final class QueueBatches implements QueueReader {
 
     private void load(long offset) throws IOException {
         int maxBytes = Math.min(MAX_READ_BYTES, Math.max(MIN_READ_BYTES, totalBytes));
-        CommittedBatches found = isolation == Isolation.READ_COMMITTED
-                ? log.findCommitted(offset, endOffset, maxBytes)
-                : new CommittedBatches(log.find(offset, endOffset, maxBytes), List.of());
+        CommittedBatches found = log.find(offset, endOffset, maxBytes, isolation);
         try (StoredBatches batches = found.batches()) {
             following = RecordBatches.in(batches.read()).iterator();
             totalBytes += batches.sizeInBytes();

@@ -113,7 +113,9 @@ public final class QueueLeader {
         if (speculative == null) {
             speculative = machine.applied().queues();
         }
-        speculative.advanceLogStart(machine.logStartOffset());
+        long logStart = machine.logStartOffset();
+        speculative.lowerLogStart(logStart);
+        speculative.advanceLogStart(logStart);
         if (speculative.isLevel1() && machine.group().clusterLevel() >= PACKED_LEVEL) {
             QueueChange.Builder raise = QueueChange.newBuilder().setLevel(PACKED_LEVEL);
             speculative.evolve(raise.build());
@@ -162,7 +164,7 @@ public final class QueueLeader {
             long nowMs) {
         HighWatermark readable =
                 isolation == Isolation.READ_COMMITTED ? machine.lastStableOffset() : machine.highWatermark();
-        var batches = new QueueBatches(machine.log(), isolation, readable.offset(), response);
+        var batches = new QueueBatches(machine.tieredLog(), isolation, readable.offset(), response);
         Acquisition acquisition;
         CompletableFuture<Void> committed;
         long seen;
@@ -176,11 +178,10 @@ public final class QueueLeader {
         } finally {
             flush();
         }
-        return new Acquired(
-                acquisition,
-                batches.bytes(),
-                committed,
-                List.of(() -> readable.above(batches.endOffset()), () -> revision.above(seen)));
+        List<Supplier<CompletableFuture<Void>>> changes = new ArrayList<>(batches.downloads());
+        changes.add(() -> readable.above(batches.endOffset()));
+        changes.add(() -> revision.above(seen));
+        return new Acquired(acquisition, batches.bytes(), committed, changes);
     }
 
     private boolean isHeapShort(LedQueue queue) {

@@ -3,13 +3,18 @@ package io.raftlog.partition;
 import com.google.common.collect.ImmutableRangeSet;
 import com.google.common.collect.RangeSet;
 import io.raftlog.log.BatchSource;
+import io.raftlog.log.IntactBatches;
 import io.raftlog.log.LogInspection;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.SegmentRepair;
 import io.raftlog.log.disk.IoThrottle;
+import io.raftlog.log.remote.DamagedObjectException;
+import io.raftlog.log.remote.RemoteSegment;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds and repairs the damage in a replica's committed batches. The replica keeps its vote meanwhile: Raft needs the terms and indexes
@@ -54,7 +59,7 @@ public final class ReplicaRepair {
     }
 
     /**
-     * Tries to repair the known damage; see {@link SegmentRepair}. Blocks.
+     * Tries to repair the known damage; see {@link SegmentRepair}. The bucket is the last source. Blocks.
      *
      * @param skipped the offsets that get empty batches if no source has them
      * @return empty if nothing was tried, because the replica is being compacted
@@ -63,13 +68,51 @@ public final class ReplicaRepair {
             throws IOException {
         OpenFiles files = machine.openFiles();
         PartitionLog log = files.log();
+        var bucket = new BucketSource(files.applied());
         var request = new SegmentRepair.Request(
-                sources,
+                Stream.concat(sources.stream(), Stream.of(bucket)).toList(),
                 files.applied().logStartOffset(),
                 committedEnd(files),
                 ImmutableRangeSet.copyOf(skipped),
                 machine.freeBytes());
-        return maintainer.unlessCompacting(() -> SegmentRepair.repairAll(log, request));
+        Optional<SegmentRepair.Result> result =
+                maintainer.unlessCompacting(() -> SegmentRepair.repairAll(log, request));
+        if (bucket.failure != null
+                && result.filter(attempt -> !attempt.missing().isEmpty()).isPresent()) {
+            // The batches must not be reported as lost, or an operator would give them up.
+            throw new IOException(
+                    "the bucket has the batches, but cannot be read: " + bucket.failure.getMessage(), bucket.failure);
+        }
+        return result;
+    }
+
+    private final class BucketSource implements BatchSource {
+        private final AppliedCommands applied;
+
+        @Nullable
+        IOException failure;
+
+        BucketSource(AppliedCommands applied) {
+            this.applied = applied;
+        }
+
+        @Override
+        public List<IntactBatches> read(long fromOffset, long toOffset) throws IOException {
+            List<RemoteSegment> segments = applied.remote().within(fromOffset, toOffset);
+            if (segments.isEmpty()) {
+                return List.of();
+            }
+            try {
+                RemoteSegment first = segments.get(0);
+                return List.of(new IntactBatches(
+                        machine.remote().readAround(first, Math.max(fromOffset, first.baseOffset())), 0, 0));
+            } catch (DamagedObjectException damagedToo) {
+                return List.of();
+            } catch (IOException e) {
+                failure = e;
+                throw e;
+            }
+        }
     }
 
     /**

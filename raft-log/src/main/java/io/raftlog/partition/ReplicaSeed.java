@@ -106,8 +106,10 @@ final class ReplicaSeed implements Closeable {
             boolean overlaps = heldOffset > Math.max(state.logStartOffset(), log.startOffset())
                     && heldOffset <= state.nextOffset();
             long fingerprint = overlaps ? fingerprint(log, heldOffset) : 0;
+
             Optional<PinnedLog> tail =
                     overlaps && heldOffset >= removedEnd ? all.tailFrom(heldOffset) : Optional.empty();
+
             var origin = new SeedManifest.Origin(
                     state.logStartOffset(),
                     tail.isPresent() ? heldOffset : 0,
@@ -148,7 +150,11 @@ final class ReplicaSeed implements Closeable {
         if (own == null) {
             return source.open(nodeId, groupId, atLeastIndex);
         }
-        long heldOffset = replacesAll ? 0 : own.committedEndOffset();
+        long committedEnd = own.committedEndOffset();
+        // After a cut, a tiered replica may have no local batch that a seed could continue.
+        boolean isRemoteOnly = committedEnd <= own.log().startOffset()
+                && own.applied().remote().endOffset() > 0;
+        long heldOffset = replacesAll || isRemoteOnly ? 0 : committedEnd;
         // The replica may have advanced while this attempt was queued. A source that is merely behind it must refuse.
         long appliedIndex = own.restored().map(EntryPosition::index).orElse(0L);
         SeedSource.Session session = source.open(nodeId, groupId, Math.max(atLeastIndex, appliedIndex), heldOffset);
@@ -180,14 +186,35 @@ final class ReplicaSeed implements Closeable {
 
         long own = origin.fingerprint() == 0 ? 0 : fingerprint(log, heldOffset);
         if (manifest.endOffset() < heldOffset || differ(own, origin.fingerprint())) {
-            String reason = "the other replicas lack its committed record at offset " + (heldOffset - 1);
-            divergence = reason;
-            throw new SeedRejectedException(reason);
+            throw diverged(heldOffset - 1);
         }
         if (origin.tailOffset() != 0) {
             // The installation reads this segment, and could not be undone.
             log.inspection().requireIntactBelow(heldOffset);
         }
+    }
+
+    /** Compares leader epochs, because the source has no fingerprint of a record that it has only in the bucket. */
+    private void requireSameEpoch(PartitionCheckpoint seed, AppliedCommands own) throws SeedRejectedException {
+        long last = own.nextOffset() - 1;
+        int epoch = own.epochOf(last);
+        if (epoch != RecordBatch.NO_LEADER_EPOCH
+                && seed.truncatedTerm() == own.truncatedTerm()
+                && seed.remote().segmentOf(last).isPresent()
+                && last >= seed.logStartOffset()
+                && seed.epochs().stream()
+                        .filter(start -> start.startOffset() <= last)
+                        .reduce((earlier, later) -> later)
+                        .filter(start -> start.epoch() != epoch)
+                        .isPresent()) {
+            throw diverged(last);
+        }
+    }
+
+    private SeedRejectedException diverged(long offset) {
+        String reason = "the other replicas lack its committed record at offset " + offset;
+        divergence = reason;
+        return new SeedRejectedException(reason);
     }
 
     /** Deletes the records that have expired meanwhile. Requests a rebuild if only the replaced files are in the way. */
@@ -249,21 +276,23 @@ final class ReplicaSeed implements Closeable {
                     "ends with " + checkpoint.applied() + " and offset " + checkpoint.nextOffset()
                             + ", unlike the manifest, " + manifest.position() + " and " + manifest.endOffset());
         }
+        PartitionStateMachine own = replica;
+        if (own != null) {
+            requireSameEpoch(checkpoint, own.applied());
+        }
         long tailOffset = manifest.origin().tailOffset();
-        var extent = new CheckpointedExtent(Math.max(tailOffset, checkpoint.logStartOffset()), checkpoint.nextOffset());
+        var extent = new CheckpointedExtent(
+                Math.max(tailOffset, checkpoint.extent().startOffset()), checkpoint.nextOffset());
         try (PartitionLog log = PartitionLog.open(received, settings, disk, extent, wanted)
                 .orElseThrow(() -> new SeedUnavailableException("the seed in " + received + " is no longer needed"))) {
             if (log.endOffset() != checkpoint.nextOffset()
-                    || (tailOffset == 0
-                            ? log.startOffset() > checkpoint.logStartOffset()
-                            : log.startOffset() != tailOffset)) {
+                    || (tailOffset == 0 ? log.startOffset() > extent.startOffset() : log.startOffset() != tailOffset)) {
                 throw new CorruptLogException(
                         received,
                         0,
                         "holds offsets " + log.startOffset() + " to " + log.endOffset() + ", the checkpoint says "
-                                + checkpoint.logStartOffset() + " to " + checkpoint.nextOffset());
+                                + extent.startOffset() + " to " + checkpoint.nextOffset());
             }
-            PartitionStateMachine own = replica;
             if (tailOffset != 0
                     && own != null
                     && log.inspection()

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable.
  */
-final class TrustedCas {
+public final class TrustedCas {
     /** The key exchange that the JDK passes to a trust manager in TLS 1.3. */
     private static final String AUTH_TYPE = "UNKNOWN";
 
@@ -34,10 +34,11 @@ final class TrustedCas {
         // A chain may omit an intermediate CA that is a trust anchor, so a revoked CA must not become one.
         List<X509Certificate> anchors =
                 certificates.stream().filter(ca -> !isRevoked(ca, crls)).toList();
-        this.validator = anchors.isEmpty() ? null : validator(anchors);
+        this.validator = anchors.isEmpty() ? null : trustManagerOf(anchors);
     }
 
-    private static X509TrustManager validator(List<X509Certificate> certificates) {
+    /** The JDK's trust manager for exactly these CAs. */
+    public static X509TrustManager trustManagerOf(List<X509Certificate> certificates) {
         try {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);

@@ -7,6 +7,7 @@ import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.Scrubs;
 import io.raftlog.log.disk.SimulatedDisk;
+import io.raftlog.log.remote.Bucket;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
@@ -94,7 +95,8 @@ class CheckpointCrashProperties {
                     files,
                     new PartitionLeader.Limits(1 << 20, 1, ProducerThrottle.NONE, ProposalRounds.NONE),
                     Runnable::run,
-                    null);
+                    null,
+                    Bucket.NONE);
             machine.opened(new HeldRaftGroup());
             long restored = machine.restored().map(EntryPosition::index).orElse(-1L);
             assertThat(restored).isBetween(durable, appliedIndex);

@@ -11,6 +11,7 @@ import io.raftlog.log.RetentionPolicy;
 import io.raftlog.log.SegmentInfo;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.log.remote.Bucket;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.raft.EntryPosition;
@@ -65,7 +66,8 @@ class LogMaintainerTest {
                 files,
                 new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE, ProposalRounds.NONE),
                 Runnable::run,
-                null);
+                null,
+                Bucket.NONE);
         machine.opened(group);
         machine.leaderReady(TERM);
         maintainer = new LogMaintainer(id, machine, this::advance, () -> replicatedFrom);

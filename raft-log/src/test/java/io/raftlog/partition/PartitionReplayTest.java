@@ -15,7 +15,7 @@ class PartitionReplayTest {
     private static final String APPLIED_CLASSES = "io\\.raftlog\\.partition\\.(?!v1\\.).*";
 
     private static final String EXCUSED = """
-            PartitionCheckpoint.<init>  3  a damaged checkpoint
+            PartitionCheckpoint.<init>  4  a damaged checkpoint
             ProducerSequence.read       1  a damaged checkpoint
             ProducerTable$Cursor.next   4  a damaged checkpoint
             PartitionState.producers    1  only a leader has a speculative state
@@ -24,8 +24,8 @@ class PartitionReplayTest {
             PackedRanges.store          2  a container without rules
             PackedRanges.within         2  a container without rules
             PartitionCheckpointCodec.decode  1  level 2
-            PartitionCheckpointCodec.encode  1  level 2
-            PartitionLogCommandCodec.decode  3  level 2
+            PartitionCheckpointCodec.encode  2  level 2
+            PartitionLogCommandCodec.decode  4  level 2
             PartitionQueues.evolve      2  level 2
             PartitionQueues.isLevel1    1  level 2
             QueueState.advanceLogStart  1  level 2

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.log.remote.Bucket;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
@@ -60,7 +61,8 @@ class PartitionStateMachineTest {
                 OpenFiles.open(directory, new LogSettings(1 << 20, 4096), new LocalDisk()),
                 new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE, ProposalRounds.NONE),
                 Runnable::run,
-                null);
+                null,
+                Bucket.NONE);
         opened.opened(group);
         return opened;
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.CompactionPolicy;
 import io.raftlog.log.LogPolicy;
+import io.raftlog.log.TieringPolicy;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
@@ -116,7 +117,8 @@ class TruncatedPartitionTest {
         cluster = ReplicaCluster.started(directory, PURGING);
         var compaction = Optional.of(new CompactionPolicy(0, 0, Long.MAX_VALUE, 0));
         LogMaintainer maintainer = leader().maintainer();
-        maintainer.setPolicy(new LogPolicy(1, Long.MAX_VALUE, Optional.empty(), compaction, /* mirror= */ true));
+        maintainer.setPolicy(
+                new LogPolicy(1, Long.MAX_VALUE, Optional.empty(), compaction, /* mirror= */ true, TieringPolicy.OFF));
         append("a", "b", "c", "d");
         leader().limitCompaction(2).get();
         await().until(() -> leader().firstReplicatedOffset() == 4);

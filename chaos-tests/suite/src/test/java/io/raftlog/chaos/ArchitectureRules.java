@@ -51,6 +51,7 @@ class ArchitectureRules {
             Map.entry("format", "raft-log"),
             Map.entry("budget", "raft-log"),
             Map.entry("tls", "raft-log"),
+            Map.entry("objectstore", "raft-log"),
             Map.entry("partition", "raft-log"),
             Map.entry("raft", "raft-log"),
             Map.entry("metadata", "partition-manager"),
@@ -124,7 +125,7 @@ class ArchitectureRules {
     void onlyTheObjectStoreImportsTheSdkOfAws() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage("io.raftlog.tools.objectstore..")
+                .resideOutsideOfPackage("io.raftlog.objectstore..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("software.amazon..")

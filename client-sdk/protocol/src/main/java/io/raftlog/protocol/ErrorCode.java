@@ -147,6 +147,16 @@ public enum ErrorCode {
             false,
             NO_REQUEST,
             "A budget of the node is nearly used up. Clients are slowed or refused when it is."),
+    BUCKET_UNAVAILABLE(
+            4026,
+            true,
+            DID_NOT_HAPPEN,
+            "The bucket of tiered topics is down or slow, or an object in it is missing or damaged."),
+    OBJECTS_UNLISTED(
+            4027,
+            false,
+            NO_REQUEST,
+            "The bucket has records that a recovery or a rollback has given up. They are never deleted automatically."),
     NO_MAJORITY(4030, false, NO_REQUEST, "The node has no contact with a majority of the nodes, so it is not ready."),
     LISTENER_MISSING(4031, false, NO_REQUEST, "The node lacks a listener that another node has."),
     MAJORITY_LOST(

@@ -139,7 +139,7 @@ public final class ConfigHandler {
         return topicDefaults()
                 .thenCompose(before -> {
                     ConfigChange.Delta delta = ofTopics.delta(before, TOPIC_DEFINITIONS);
-                    RequestException.throwIfPresent(TopicConfigs.checkHonoured(delta.set()));
+                    RequestException.throwIfPresent(topics.checkHonoured(delta.set()));
                     return metadata.changeTopics(Commands.alterTopicDefaults(delta.set(), delta.unset()), validateOnly)
                             .whenComplete((image, failure) -> {
                                 if (!validateOnly) {

@@ -152,7 +152,10 @@ public final class FetchHandler {
     private static Fetched<StoredBatches> prefetch(Fetched<StoredBatches> found, Lease lease) {
         try {
             if (!found.batches().mayHaveAdjacentGaps()) {
-                return found;
+                // Batches from the bucket stay in the heap until they are sent.
+                return found.batches().isInMemory() && found.batches().sizeInBytes() > MemoryPool.SMALL_BYTES
+                        ? withinMemory(found, lease)
+                        : found;
             }
             Fetched<StoredBatches> admitted = withinMemory(found, lease);
             ByteBuffer bytes = ByteBuffer.allocate(admitted.batches().sizeInBytes());
@@ -262,7 +265,7 @@ public final class FetchHandler {
                 request.isolation(),
                 request.reader());
         CompletableFuture<FetchReply<B>> reply =
-                new PendingFetch<>(bounded, order, replicas, delivery, executor).start(timer);
+                new PendingFetch<>(bounded, order, replicas, delivery, timer, executor).start();
         // Return the original future, not a dependent one, because the caller's cancellation must reach the pending
         // fetch.
         reply.thenAccept(this::recordMetrics);

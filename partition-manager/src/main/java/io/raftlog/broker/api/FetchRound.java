@@ -6,6 +6,7 @@ import io.raftlog.broker.api.FetchReply.Fetched;
 import io.raftlog.broker.api.ReadReplicaSelector.Selection;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.log.StoredBatches;
+import io.raftlog.log.remote.DownloadPendingException;
 import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.partition.FetchResult;
 import io.raftlog.partition.Isolation;
@@ -74,6 +75,7 @@ final class FetchRound {
     private final Replicas replicas;
     private final Routing routing;
     private final boolean mayWait;
+    private final boolean awaitsDownloads;
     /** The result for each partition, by its position in the request. */
     private final SortedMap<Integer, CompletableFuture<Fetched<StoredBatches>>> results = new TreeMap<>();
 
@@ -82,9 +84,14 @@ final class FetchRound {
     private int bytes;
     private int gapBytes;
     private boolean urgent;
+    private boolean downloading;
 
-    /** @param mayWait whether another round can follow this one */
-    FetchRound(FetchRequest request, Order order, Replicas replicas, boolean mayWait) {
+    /**
+     * @param mayWait whether another round can follow this one
+     * @param awaitsDownloads whether a partition whose records are being downloaded has no records yet. Otherwise it fails
+     */
+    FetchRound(FetchRequest request, Order order, Replicas replicas, boolean mayWait, boolean awaitsDownloads) {
+        this.awaitsDownloads = awaitsDownloads;
         this.request = request;
         this.order = order;
         this.replicas = replicas;
@@ -124,6 +131,11 @@ final class FetchRound {
      */
     boolean isUrgent() {
         return urgent || request.targets().isEmpty();
+    }
+
+    /** Whether the records of a partition are being downloaded. */
+    boolean isDownloading() {
+        return downloading;
     }
 
     CompletableFuture<List<Fetched<StoredBatches>>> results() {
@@ -232,7 +244,17 @@ final class FetchRound {
 
     /** The batches are closed with the round. */
     private FetchResult read(PartitionReader reader, long offset, int limit) {
-        FetchResult result = reader.fetch(offset, Math.min(MAX_PARTITION_BYTES, limit), request.isolation());
+        FetchResult result;
+        try {
+            result = reader.fetch(offset, Math.min(MAX_PARTITION_BYTES, limit), request.isolation());
+        } catch (UncheckedIOException e) {
+            if (!(e.getCause() instanceof DownloadPendingException pending) || !awaitsDownloads) {
+                throw e;
+            }
+            downloading = true;
+            changes.add(pending::ready);
+            result = reader.fetch(offset, 0, request.isolation());
+        }
         if (result instanceof FetchResult.Fetched fetched) {
             found.add(fetched.batches());
         }

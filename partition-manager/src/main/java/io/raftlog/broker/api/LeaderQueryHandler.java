@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -203,6 +204,11 @@ public final class LeaderQueryHandler implements LeaderQueries, QueueCalls {
     }
 
     private CompletableFuture<TimedOffset> readRecord(PartitionId partition, long offset) {
+        // The lag of a group must not depend on the bucket, nor cause a download.
+        OptionalLong estimate = listOffsets.remoteTimestampNear(partition, offset);
+        if (estimate.isPresent()) {
+            return CompletableFuture.completedFuture(new TimedOffset(offset, estimate.getAsLong()));
+        }
         var target = new FetchRequest.Target(partition, offset, 1);
         return fetch.find(
                         new FetchRequest(Duration.ZERO, 0, 1, List.of(target), Isolation.READ_COMMITTED),

@@ -11,16 +11,18 @@ import io.raftlog.partition.LatestTransaction;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.partition.PartitionReplica.TimedOffset;
+import io.raftlog.partition.RemoteStatus;
 import io.raftlog.protocol.ErrorCode;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -69,7 +71,24 @@ public final class ListOffsetsHandler {
     public CompletableFuture<TimedOffset> handle(PartitionId id, OffsetPosition position) {
         return asLeader(id, (partition, status) -> {
             if (position instanceof OffsetPosition.Earliest) {
-                return CompletableFuture.completedFuture(new TimedOffset(status.logStartOffset(), -1));
+                return routing.read(
+                        id,
+                        () -> {
+                            partition.requireLogStart();
+                            return at(partition.status().orElse(status).logStartOffset());
+                        },
+                        searches.executor());
+            }
+            if (position instanceof OffsetPosition.EarliestLocal) {
+                return at(Math.max(
+                        status.logStartOffset(), partition.remoteStatus().localStartOffset()));
+            }
+            if (position instanceof OffsetPosition.LatestTiered) {
+                return at(partition.remoteStatus().remoteEndOffset() - 1);
+            }
+            if (position instanceof OffsetPosition.EarliestPendingUpload) {
+                RemoteStatus remote = partition.remoteStatus();
+                return at(remote.tiered() ? Math.max(status.logStartOffset(), remote.remoteEndOffset()) : -1);
             }
             if (position instanceof OffsetPosition.Latest) {
                 return confirmed(partition, end -> new TimedOffset(end, -1));
@@ -85,6 +104,17 @@ public final class ListOffsetsHandler {
             }
             throw new AssertionError(position);
         });
+    }
+
+    private static CompletableFuture<TimedOffset> at(long offset) {
+        return CompletableFuture.completedFuture(new TimedOffset(offset, -1));
+    }
+
+    /** See {@link LocalPartition#remoteTimestampNear}. Any replica can tell. */
+    OptionalLong remoteTimestampNear(PartitionId id, long offset) {
+        return routing.find(id)
+                .map(partition -> partition.remoteTimestampNear(offset))
+                .orElse(OptionalLong.empty());
     }
 
     /** Returns the first offset of each open transaction, by producer id. Throws if the replica is gone. */
@@ -181,18 +211,15 @@ public final class ListOffsetsHandler {
     <T> CompletableFuture<T> scan(PartitionId id, Supplier<T> task) {
         long queuedNanos = nanoTime.getAsLong();
         return searches.supply(id, () -> {
-            if (nanoTime.getAsLong() - queuedNanos > MAX_QUEUE_TIME.toNanos()) {
-                throw new RequestException(
-                        ErrorCode.READ_UNAVAILABLE,
-                        "too many searches by time are waiting for " + routing.name(id),
-                        "try again shortly");
-            }
-            try {
-                return task.get();
-            } catch (UncheckedIOException e) {
-                throw routing.unreadable(id, e);
-            }
-        });
+                    if (nanoTime.getAsLong() - queuedNanos > MAX_QUEUE_TIME.toNanos()) {
+                        throw new RequestException(
+                                ErrorCode.READ_UNAVAILABLE,
+                                "too many searches by time are waiting for " + routing.name(id),
+                                "try again shortly");
+                    }
+                    return routing.read(id, () -> CompletableFuture.completedFuture(task.get()), searches.executor());
+                })
+                .thenCompose(Function.identity());
     }
 
     /**

@@ -41,21 +41,27 @@ abstract class LongPoll<R> {
         if (maxWait.isZero()) {
             expired = true;
         } else {
-            RequestTimer.Alarm alarm = timer.after(maxWait, () -> {
-                expired = true;
-                wake.run();
-            });
-            reply.whenComplete((done, failure) -> {
-                alarm.cancel();
-                Optional.ofNullable(recheck).ifPresent(RequestTimer.Alarm::cancel);
-                wake.run();
-            });
+            waitFor(timer, maxWait);
             if (rechecks && maxWait.compareTo(RECHECK_INTERVAL) > 0) {
                 recheckLater(timer);
             }
         }
         executor.execute(this::run);
         return reply;
+    }
+
+    /** Begins the wait, or another one after it is over. */
+    final void waitFor(RequestTimer timer, Duration wait) {
+        expired = false;
+        RequestTimer.Alarm alarm = timer.after(wait, () -> {
+            expired = true;
+            wake.run();
+        });
+        reply.whenComplete((done, failure) -> {
+            alarm.cancel();
+            Optional.ofNullable(recheck).ifPresent(RequestTimer.Alarm::cancel);
+            wake.run();
+        });
     }
 
     private void recheckLater(RequestTimer timer) {

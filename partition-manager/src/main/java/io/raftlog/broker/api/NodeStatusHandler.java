@@ -10,6 +10,7 @@ import io.raftlog.format.Format;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
 import io.raftlog.partition.PartitionReplica;
+import io.raftlog.partition.RemoteStatus;
 import io.raftlog.protocol.Severity;
 import io.raftlog.protocol.v1.Election;
 import io.raftlog.protocol.v1.FollowerStatus;
@@ -125,8 +126,10 @@ public final class NodeStatusHandler {
                         .addAllFollowers(followers(group.followers())));
         partitions.all().stream()
                 .sorted(Comparator.comparing(LocalPartition::id))
-                .forEach(partition ->
-                        partition.status().ifPresent(status -> response.addReplicas(replica(partition.id(), status))));
+                .forEach(partition -> partition
+                        .status()
+                        .ifPresent(status ->
+                                response.addReplicas(replica(partition.id(), status, partition.remoteStatus()))));
         for (StatusNotice notice : notices.get()) {
             response.addNoticesBuilder()
                     .setCode(notice.code().id())
@@ -150,7 +153,7 @@ public final class NodeStatusHandler {
         return response.build();
     }
 
-    private static ReplicaStatus.Builder replica(PartitionId id, PartitionReplica.Status status) {
+    private static ReplicaStatus.Builder replica(PartitionId id, PartitionReplica.Status status, RemoteStatus remote) {
         return ReplicaStatus.newBuilder()
                 .setPartition(Protos.partitionId(id))
                 .setLeader(status.leader())
@@ -161,6 +164,8 @@ public final class NodeStatusHandler {
                 .setHighWatermark(status.highWatermark())
                 .setLogEndOffset(status.logEndOffset())
                 .setSizeBytes(status.sizeBytes())
+                .setRemoteBytes(remote.remoteBytes())
+                .setPendingUploadBytes(remote.pendingBytes())
                 .addAllFollowers(followers(status.followers()));
     }
 

@@ -23,7 +23,6 @@ import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchValidator.Result;
 import io.raftlog.record.RecordBatchValidator.Valid;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Iterator;
@@ -31,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -91,6 +91,7 @@ public final class ProduceHandler {
     private final ProducerIds producerIds;
     private final ClusterClock clock;
     private final NodeMeter meter;
+    private final BooleanSupplier diskIsFilling;
     /**
      * Limits the segments that in-flight calls of {@link #copy} may create. A replica's own segment limit cannot do
      * that, because it counts only existing segments.
@@ -112,7 +113,9 @@ public final class ProduceHandler {
             OpenTransactions transactions,
             ProducerIds producerIds,
             ClusterClock clock,
-            NodeMeter meter) {
+            NodeMeter meter,
+            BooleanSupplier diskIsFilling) {
+        this.diskIsFilling = diskIsFilling;
         this.routing = routing;
         this.inFlight = inFlight;
         this.diskFull = diskFull;
@@ -264,13 +267,12 @@ public final class ProduceHandler {
                 throw routing.notLeader(id);
             }
             RequestException.throwIfPresent(refusalOfCopies(id, request.getSource()));
-            try {
-                return request.getDryRun()
-                        ? CompletableFuture.completedFuture(partition.truncationPoint(request.getOffset()))
-                        : truncate(partition, request.getOffset(), request.getEndOffset());
-            } catch (UncheckedIOException e) {
-                throw routing.unreadable(id, e);
-            }
+            return routing.read(
+                    id,
+                    () -> request.getDryRun()
+                            ? CompletableFuture.completedFuture(partition.truncationPoint(request.getOffset()))
+                            : truncate(partition, request.getOffset(), request.getEndOffset()),
+                    Runnable::run);
         });
     }
 
@@ -305,6 +307,15 @@ public final class ProduceHandler {
     private CompletableFuture<Void> copyWithinSegmentLimit(PartitionId id, String source, List<ByteBuffer> batches) {
         if (batches.isEmpty()) {
             return CompletableFuture.completedFuture(null);
+        }
+        // A copy can outrun the uploads, and a full disk would stop all topics.
+        if (diskIsFilling.getAsBoolean()
+                && routing.find(id).filter(LocalPartition::hasTieringBacklog).isPresent()) {
+            return new RequestException(
+                            ErrorCode.BUSY,
+                            "copies to " + routing.name(id) + " wait for its uploads to free the disk",
+                            "try again shortly")
+                    .toFuture();
         }
         long bytes = batches.stream().mapToLong(ByteBuffer::remaining).sum();
         long offsets = batches.stream()

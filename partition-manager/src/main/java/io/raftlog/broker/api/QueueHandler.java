@@ -281,11 +281,19 @@ public final class QueueHandler {
 
     /** Serves a call of the coordinator. Only the result of DESCRIBE has content. */
     CompletableFuture<QueueStatus> serve(PartitionId id, QueueCall call) {
-        return onExecutor(() ->
-                routing.withReplica(id, replica -> atLeader(id, leader -> serve(replica, leader, call))));
+        return onExecutor(() -> routing.withReplica(
+                id, replica -> routing.read(id, () -> translated(id, serve(replica, leader(id), call)), executor)));
     }
 
     private CompletableFuture<QueueStatus> serve(LocalPartition replica, QueueLeader leader, QueueCall call) {
+        try {
+            return start(replica, leader, call);
+        } catch (QueueRefusedException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private CompletableFuture<QueueStatus> start(LocalPartition replica, QueueLeader leader, QueueCall call) {
         String queue = call.getQueue();
         RequestException.throwIfPresent(Names.checkId("queue", queue));
         CompletableFuture<?> changed;
@@ -317,6 +325,7 @@ public final class QueueHandler {
     }
 
     private static QueueChange.Reset start(LocalPartition replica, QueueCall call) {
+        replica.requireLogStart();
         QueueStart start = call.getStart();
         long offset = switch (start.getPositionCase()) {
             case LATEST -> replica.lastStableOffset();

@@ -6,6 +6,8 @@ import io.raftlog.broker.runtime.LeaderRedirect;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.storage.LocalPartitions;
 import io.raftlog.log.disk.CorruptLogException;
+import io.raftlog.log.remote.DownloadPendingException;
+import io.raftlog.log.remote.RemoteReadException;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TopicRules;
@@ -18,7 +20,9 @@ import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Finds the local replica for a request, or creates the error that redirects the client to another node.
@@ -26,6 +30,9 @@ import java.util.function.Function;
  * <p>Thread-safe.
  */
 public final class Routing {
+    /** A search needs a few downloads, but waits in short steps while the cache is full. */
+    private static final int MAX_DOWNLOAD_WAITS = 100;
+
     private final int nodeId;
     private final LocalPartitions partitions;
     private final MetadataAccess metadata;
@@ -80,6 +87,13 @@ public final class Routing {
 
     /** Returns the error for a failed read of the local replica. The read has started a repair if the replica is damaged. */
     RequestException unreadable(PartitionId id, UncheckedIOException failure) {
+        if (failure.getCause() instanceof RemoteReadException) {
+            // The cause names the bucket, which is not the caller's business.
+            return new RequestException(
+                    ErrorCode.BUCKET_UNAVAILABLE,
+                    "node " + nodeId + " cannot read the requested records of " + name(id) + " from the bucket now",
+                    "retry; if it lasts, see why: raftlog cluster health");
+        }
         if (!(failure.getCause() instanceof CorruptLogException)) {
             throw failure;
         }
@@ -87,6 +101,22 @@ public final class Routing {
                 ErrorCode.RECORDS_DAMAGED,
                 "the replica of " + name(id) + " on node " + nodeId + " is damaged at the requested records",
                 "retry; if they are not repaired within seconds, see why: raftlog cluster health");
+    }
+
+    /** Runs a read of the local replica, and repeats it on the executor whenever it has had to wait for a download. */
+    <T> CompletableFuture<T> read(PartitionId id, Supplier<CompletableFuture<T>> read, Executor executor) {
+        return read(id, read, executor, MAX_DOWNLOAD_WAITS);
+    }
+
+    private <T> CompletableFuture<T> read(
+            PartitionId id, Supplier<CompletableFuture<T>> read, Executor executor, int waits) {
+        try {
+            return read.get();
+        } catch (UncheckedIOException e) {
+            return e.getCause() instanceof DownloadPendingException pending && waits > 0
+                    ? pending.ready().thenComposeAsync(ready -> read(id, read, executor, waits - 1), executor)
+                    : unreadable(id, e).toFuture();
+        }
     }
 
     RequestException notLeader(PartitionId id) {

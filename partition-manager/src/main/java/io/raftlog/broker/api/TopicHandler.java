@@ -5,14 +5,17 @@ import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.liveness.PeerHealth;
 import io.raftlog.broker.config.NodeConfig.TopicDefaults;
+import io.raftlog.broker.config.RemoteSettings;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TieringConfigs;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.AlterTopicResponse;
 import io.raftlog.protocol.v1.CreateTopicRequest;
@@ -21,6 +24,7 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +43,7 @@ public final class TopicHandler {
     private final MetadataAccess metadata;
     private final MetadataHandler describer;
     private final InstantSource clock;
+    private final boolean hasBucket;
     private final ConfigCapacity capacity;
     private final Authorizer authorizer;
     private final Supplier<List<PeerHealth>> peers;
@@ -50,7 +55,8 @@ public final class TopicHandler {
             ConfigCapacity capacity,
             Authorizer authorizer,
             Supplier<List<PeerHealth>> peers,
-            InstantSource clock) {
+            InstantSource clock,
+            boolean hasBucket) {
         this.authorizer = authorizer;
         this.peers = peers;
         this.capacity = capacity;
@@ -58,12 +64,24 @@ public final class TopicHandler {
         this.metadata = metadata;
         this.describer = describer;
         this.clock = clock;
+        this.hasBucket = hasBucket;
+    }
+
+    /** Refuses new values of settings that raftlog, or this cluster, cannot honour. */
+    Optional<Refusal> checkHonoured(Map<String, String> set) {
+        return TieringConfigs.enables(set) && !hasBucket
+                ? Optional.of(new Refusal(
+                        ErrorCode.INVALID_CONFIG,
+                        "tiered storage needs a bucket, and this node has none",
+                        "keep the topic on the disks with -c remote.storage.enable=false, or set " + RemoteSettings.URL
+                                + " on all nodes: raftlog config explain " + RemoteSettings.URL))
+                : TopicConfigs.checkHonoured(set);
     }
 
     /** @param assignments the nodes of each partition, the preferred leader first; empty to let the cluster choose */
     public CompletableFuture<CreateTopicResponse> create(
             Caller caller, CreateTopicRequest request, List<List<Integer>> assignments) {
-        RequestException.throwIfPresent(TopicConfigs.checkHonoured(request.getConfigsMap()));
+        RequestException.throwIfPresent(checkHonoured(request.getConfigsMap()));
         UUID id = PartitionId.toTopicId(UUID.randomUUID());
         Command command = forPlacement(
                 caller,
@@ -108,7 +126,7 @@ public final class TopicHandler {
     public CompletableFuture<AlterTopicResponse> alter(
             Caller caller, AlterTopicRequest request, List<List<Integer>> assignments) {
         return metadata.topic(request.getName()).thenCompose(topic -> {
-            RequestException.throwIfPresent(TopicConfigs.checkHonoured(request.getSetConfigsMap()));
+            RequestException.throwIfPresent(checkHonoured(request.getSetConfigsMap()));
             Map<String, String> after = new HashMap<>(topic.configs());
             request.getUnsetConfigsList().forEach(after::remove);
             after.putAll(request.getSetConfigsMap());

@@ -11,6 +11,15 @@ public sealed interface OffsetPosition {
     /** The log start offset. */
     record Earliest() implements OffsetPosition {}
 
+    /** The first offset on the leader's disk (KIP-405). */
+    record EarliestLocal() implements OffsetPosition {}
+
+    /** The last offset in the bucket, if there is one (KIP-1005). */
+    record LatestTiered() implements OffsetPosition {}
+
+    /** The first offset that is not in the bucket, if the topic is tiered (KIP-1023). */
+    record EarliestPendingUpload() implements OffsetPosition {}
+
     /** The end offset. It includes every append that was acknowledged before the request. */
     record Latest() implements OffsetPosition {}
 

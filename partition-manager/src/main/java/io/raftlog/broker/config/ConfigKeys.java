@@ -599,6 +599,7 @@ public final class ConfigKeys {
     static {
         TlsSettings.addTo(DEFINITIONS);
         OidcSettings.addTo(DEFINITIONS);
+        RemoteSettings.addTo(DEFINITIONS);
     }
 
     private ConfigKeys() {}

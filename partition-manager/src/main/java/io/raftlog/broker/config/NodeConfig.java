@@ -57,6 +57,7 @@ public record NodeConfig(
         TopicDefaults topicDefaults,
         Storage storage,
         Disk disk,
+        RemoteSettings remote,
         Maintenance maintenance,
         Timing timing,
         RepairSettings repair,
@@ -299,6 +300,7 @@ public record NodeConfig(
                                     millis(ConfigKeys.CHECKPOINT_INTERVAL_MS),
                                     longNumber(ConfigKeys.RAFT_LOG_LAG_BYTES))),
                     new Disk(longNumber(ConfigKeys.DISK_FREE_MIN_BYTES), longNumber(ConfigKeys.DISK_BALLAST_BYTES)),
+                    RemoteSettings.parse(settings, this::value),
                     new Maintenance(
                             millis(ConfigKeys.RETENTION_CHECK_INTERVAL_MS),
                             millis(ConfigKeys.COMPACTION_CHECK_INTERVAL_MS),

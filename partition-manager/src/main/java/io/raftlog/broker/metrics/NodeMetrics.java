@@ -1,6 +1,7 @@
 package io.raftlog.broker.metrics;
 
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
@@ -190,6 +191,9 @@ public final class NodeMetrics implements NodeMeter, AutoCloseable {
     public void register(LogMaintenance logs) {
         Gauge.builder("raftlog.scrub.age.seconds", () -> logs.oldestUnchecked().toSeconds())
                 .description("Time since the scrub has checked the data on this node that has waited longest")
+                .register(registry);
+        FunctionCounter.builder("raftlog.remote.downloaded.bytes", logs, LogMaintenance::downloadedBytes)
+                .description("Bytes that this node has downloaded from the bucket for consumers")
                 .register(registry);
         Gauge.builder("raftlog.replicas.damaged", logs::damagedCount)
                 .description("Open replicas on this node with damaged batches that are not repaired yet")

@@ -15,6 +15,8 @@ import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /** Sets the gauges that are derived from the node status, which {@code raftlog cluster health} also uses. */
@@ -40,6 +42,13 @@ final class StatusGauges {
                                                 .orElseThrow()
                                                 .label()),
                                 Collectors.counting())));
+        gauges.set(
+                "raftlog.remote.unavailable",
+                "Whether this node cannot use the bucket of its tiered topics, or objects in it",
+                status.getNoticesList().stream()
+                                .anyMatch(notice -> notice.getCode() == ErrorCode.BUCKET_UNAVAILABLE.id())
+                        ? 1
+                        : 0);
         gauges.set(
                 "raftlog.metadata.leader",
                 "Whether this node leads the metadata group",
@@ -97,7 +106,20 @@ final class StatusGauges {
                 "raftlog.moves.paused",
                 "Whether an operator has paused replica moves",
                 cluster.getMovesPaused() ? 1 : 0);
-        gauges.set("raftlog.topic.size.bytes", "Bytes of a topic's replicas on this node", sizes(status, cluster));
+        gauges.set(
+                "raftlog.topic.size.bytes",
+                "Bytes of a topic's replicas on this node",
+                sizes(status, cluster, ReplicaStatus::getSizeBytes, replica -> true));
+        Predicate<ReplicaStatus> tiered =
+                replica -> replica.getLeader() && replica.getRemoteBytes() + replica.getPendingUploadBytes() > 0;
+        gauges.set(
+                "raftlog.remote.bytes",
+                "Bytes in the bucket of a tiered topic's partitions that this node leads",
+                sizes(status, cluster, ReplicaStatus::getRemoteBytes, tiered));
+        gauges.set(
+                "raftlog.remote.pending.bytes",
+                "Bytes of a tiered topic's sealed segments that this node has yet to upload",
+                sizes(status, cluster, ReplicaStatus::getPendingUploadBytes, tiered));
     }
 
     private static Map<Tags, Long> moves(GetMetadataResponse cluster) {
@@ -142,14 +164,18 @@ final class StatusGauges {
                 .count();
     }
 
-    private static Map<Tags, Long> sizes(GetNodeStatusResponse status, GetMetadataResponse cluster) {
+    private static Map<Tags, Long> sizes(
+            GetNodeStatusResponse status,
+            GetMetadataResponse cluster,
+            ToLongFunction<ReplicaStatus> size,
+            Predicate<ReplicaStatus> included) {
         Map<ByteString, String> names =
                 cluster.getTopicsList().stream().collect(Collectors.toMap(TopicInfo::getTopicId, TopicInfo::getName));
         Map<Tags, Long> sizes = new HashMap<>();
         for (ReplicaStatus replica : status.getReplicasList()) {
             String name = names.get(replica.getPartition().getTopicId());
-            if (name != null) {
-                sizes.merge(Tags.of("topic", name), replica.getSizeBytes(), Long::sum);
+            if (name != null && included.test(replica)) {
+                sizes.merge(Tags.of("topic", name), size.applyAsLong(replica), Long::sum);
             }
         }
         return sizes;

@@ -139,6 +139,11 @@ public final class DiskSpaceGuard implements ReplicaSpace {
         return limits.writeBytes();
     }
 
+    /** Whether less than this share of the disk is left before new records are refused. */
+    public boolean isWithin(double share) {
+        return low || free < needed() + share * total;
+    }
+
     /** Whether new records are refused here. */
     public boolean low() {
         return low;

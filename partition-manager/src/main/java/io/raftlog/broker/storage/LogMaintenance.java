@@ -2,6 +2,7 @@ package io.raftlog.broker.storage;
 
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
+import com.google.common.collect.Sets;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.runtime.PeriodicTasks;
@@ -30,7 +31,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Runs retention, compaction, the scrub, repairs and the deletion of retired copies for the replicas on this node. Each has its own thread.
+ * Runs retention, compaction, tiering, the scrub, repairs and the deletion of retired copies for the replicas on this node. Each has its own thread.
  *
  * <p>Thread-safe.
  */
@@ -91,6 +92,8 @@ public final class LogMaintenance implements AutoCloseable {
     private final int nodeId;
     private final RetiredCopies retired;
     private final PeriodicTask retirementTask;
+    private final Tiering tiering;
+    private final PeriodicTask tieringTask;
     private final List<PeerPort.Registration> registrations;
 
     /**
@@ -103,6 +106,7 @@ public final class LogMaintenance implements AutoCloseable {
             LatestMetadata images,
             DataDirectory directory,
             OpenReplicas replicas,
+            Tiering tiering,
             Supplier<Set<PartitionId>> busy,
             InstantSource clock,
             PeriodicTasks tasks,
@@ -143,6 +147,8 @@ public final class LogMaintenance implements AutoCloseable {
         this.retired = new RetiredCopies(
                 directory, replicas, scrub, images, cluster.port(), cluster.leaders(), System::nanoTime);
         this.retirementTask = tasks.create("retired-copies", retired::run);
+        this.tiering = tiering;
+        this.tieringTask = tasks.create("tiering", tiering::run);
         this.registrations = List.of(peers.serve(), retired.serve());
     }
 
@@ -154,6 +160,7 @@ public final class LogMaintenance implements AutoCloseable {
         scrubTask.wake();
         repairTask.wake();
         retirementTask.wake();
+        tieringTask.wake();
     }
 
     private Duration retain(MetadataImage image) {
@@ -171,9 +178,17 @@ public final class LogMaintenance implements AutoCloseable {
         retention.applyConfigs(image, partitions);
     }
 
-    /** The partitions whose replica on this node is damaged, unless the other replicas are known to lack the same batches. */
-    public Set<PartitionId> damaged() {
-        return repairer.betterLedElsewhere();
+    /**
+     * The partitions whose replica on this node is damaged, unless the other replicas are known to lack the same batches, and those that have
+     * had trouble with the bucket for at least this long.
+     */
+    public Set<PartitionId> betterLedElsewhere(Duration bucketTrouble) {
+        return Sets.union(repairer.betterLedElsewhere(), tiering.troubled(bucketTrouble));
+    }
+
+    /** See {@link io.raftlog.log.remote.RemoteCache#downloadedBytes}. */
+    public long downloadedBytes() {
+        return tiering.downloadedBytes();
     }
 
     /** The number of replicas on this node with known damage. */
@@ -187,7 +202,8 @@ public final class LogMaintenance implements AutoCloseable {
     }
 
     public List<StatusNotice> notices() {
-        return Stream.concat(repairer.notices().stream(), retired.notices(nodeId).stream())
+        return Stream.of(repairer.notices(), retired.notices(nodeId), tiering.notices())
+                .flatMap(List::stream)
                 .toList();
     }
 
@@ -222,6 +238,8 @@ public final class LogMaintenance implements AutoCloseable {
         scrub.save();
         registrations.forEach(PeerPort.Registration::close);
         repairTask.interrupt();
+        tieringTask.interrupt();
+        tiering.close();
         retirementTask.close();
         retentionTask.close();
     }

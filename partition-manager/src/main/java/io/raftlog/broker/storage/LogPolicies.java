@@ -5,7 +5,9 @@ import io.raftlog.log.CompactionPolicy;
 import io.raftlog.log.LogPolicy;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.RetentionPolicy;
+import io.raftlog.log.TieringPolicy;
 import io.raftlog.metadata.RegisteredTopic;
+import io.raftlog.metadata.TieringConfigs;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.PartitionId;
 import java.util.Map;
@@ -36,12 +38,14 @@ public final class LogPolicies {
                 LogSettings.maxSegmentBytes((Integer) value(values, TopicConfig.SEGMENT_INDEX_BYTES_CONFIG)));
         long segmentMs = (Long) value(values, TopicConfig.SEGMENT_MS_CONFIG);
         long jitterMs = Math.min((Long) value(values, TopicConfig.SEGMENT_JITTER_MS_CONFIG), segmentMs);
+        TieringPolicy tiering = TieringConfigs.policy(topic.inherited());
         return id -> new LogPolicy(
                 segmentBytes,
                 jitterMs == 0 ? segmentMs : segmentMs - new SplittableRandom(id.hashCode()).nextLong(jitterMs),
                 topic.hasRetention() ? Optional.of(retention(values)) : Optional.empty(),
                 topic.isCompacted() ? Optional.of(compaction(values)) : Optional.empty(),
-                !topic.mirrorSource().isEmpty());
+                !topic.mirrorSource().isEmpty(),
+                tiering);
     }
 
     private static RetentionPolicy retention(Map<String, Object> values) {

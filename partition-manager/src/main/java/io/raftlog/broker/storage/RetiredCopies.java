@@ -130,6 +130,12 @@ final class RetiredCopies {
                 replica.repair().inspection().damagedOffsets().asRanges()) {
             response.addDamagedBuilder().setFromOffset(damaged.lowerEndpoint()).setToOffset(damaged.upperEndpoint());
         }
+        replica.tiering()
+                .damage()
+                .keySet()
+                .forEach(segment -> response.addDamagedBuilder()
+                        .setFromOffset(segment.baseOffset())
+                        .setToOffset(segment.endOffset()));
         // A replica that was deposed meanwhile has no term to compare with.
         return response.setVerified(response.getTerm() != 0).build();
     }

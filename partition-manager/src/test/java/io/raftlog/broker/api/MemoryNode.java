@@ -221,7 +221,8 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 configCapacity,
                 Authorizer.ALLOW_ALL,
                 List::of,
-                clock);
+                clock,
+                /* hasBucket= */ false);
         var peers = new SecurityPeers(
                 NODE,
                 PeerPorts.DISCONNECTED,
@@ -300,7 +301,8 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         .toFuture(),
                 producerIds,
                 new ClusterClock(() -> now, () -> 0),
-                NodeMeter.NONE);
+                NodeMeter.NONE,
+                () -> false);
     }
 
     public FetchHandler fetch(int maxBytes) {

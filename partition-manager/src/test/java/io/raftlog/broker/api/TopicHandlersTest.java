@@ -53,7 +53,8 @@ class TopicHandlersTest {
             new ConfigCapacity(),
             Authorizer.ALLOW_ALL,
             () -> peers,
-            InstantSource.system());
+            InstantSource.system(),
+            /* hasBucket= */ false);
 
     @Test
     void aCreatedTopicIsInThisNodesImageWithItsDefaults() {

@@ -18,6 +18,11 @@ class TopicDefaultKeysTest {
     }
 
     @Test
+    void tieringHasDefaultsUnderTheNamesOfTopics() {
+        assertThat(TopicDefaultKeys.topicKey("remote.storage.enable")).contains("remote.storage.enable");
+    }
+
+    @Test
     void aNameInHoursIsRefusedWithTheOneInMilliseconds() {
         assertThat(TopicDefaultKeys.topicKey("log.retention.hours")).isEmpty();
         assertThat(TopicDefaultKeys.refusal("log.retention.hours").hint())

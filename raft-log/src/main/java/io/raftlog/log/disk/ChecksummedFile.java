@@ -62,6 +62,17 @@ public final class ChecksummedFile {
     }
 
     /**
+     * The inverse of {@link #framed}, for bytes that do not come from a {@link Disk}. It throws what {@link #read} does.
+     *
+     * @param name names the bytes in errors
+     */
+    public static ByteBuffer unframed(int magic, int version, ByteBuffer bytes, Path name) throws IOException {
+        var file = new ChecksummedFile(new LocalDisk(), name, magic, version);
+        file.requireLength(bytes.duplicate(), bytes.remaining());
+        return file.contentOf(bytes);
+    }
+
+    /**
      * The content; empty if there is no such file.
      *
      * @throws NewerFormatException if a newer version of raftlog wrote it

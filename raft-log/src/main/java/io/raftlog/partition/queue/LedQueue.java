@@ -432,10 +432,17 @@ public final class LedQueue {
         }
 
         private Optional<Range<Progress>> firstDue(long from, int minCharged, Predicate<Progress> test) {
-            return state.waiting()
-                    .firstDue(from, nowMs, minCharged, test)
-                    .map(range -> range.cutTo(0, reader.endOffset()))
-                    .filter(range -> range.size() > 0);
+            // A record that is not downloaded yet is not due, so that it holds up no other.
+            for (long at = from; ; ) {
+                Optional<Range<Progress>> due = state.waiting()
+                        .firstDue(at, nowMs, minCharged, test)
+                        .map(range -> range.cutTo(0, reader.endOffset()))
+                        .filter(range -> range.size() > 0);
+                at = due.isEmpty() ? at : reader.firstAvailable(due.get().first());
+                if (due.isEmpty() || at == due.get().first()) {
+                    return due;
+                }
+            }
         }
 
         private Optional<Range<Progress>> firstOrdinary(long from) {
@@ -526,7 +533,7 @@ public final class LedQueue {
             while (at < end && wanted > 0 && room > 0) {
                 Batch batch = reader.read(at).orElse(null);
                 if (batch == null) {
-                    dueMs = nowMs;
+                    dueMs = reader.firstAvailable(at) == at ? nowMs : dueMs;
                     return false;
                 }
                 long to = Math.min(end, batch.end());

@@ -112,7 +112,7 @@ public final class PartitionQueues {
         }
     }
 
-    /** Follows a truncation of the whole log. */
+    /** Follows a truncation of the whole log, or the return of remote segments that were lost. */
     public void lowerLogStart(long offset) {
         logStartOffset = Math.min(logStartOffset, offset);
     }

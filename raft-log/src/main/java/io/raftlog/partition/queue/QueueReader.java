@@ -22,6 +22,14 @@ public interface QueueReader {
     /** Reads the batch with this offset. Offsets never decrease. Empty if the acquisition has read enough. */
     Optional<Batch> read(long offset);
 
+    /**
+     * Returns {@code offset} if it can be read now. Otherwise it is being downloaded from the bucket, or is unavailable there, and the result
+     * is a later offset to try. The caller of the acquisition then waits for that download.
+     */
+    default long firstAvailable(long offset) {
+        return offset;
+    }
+
     /** Adds the batch that was read last to the response, unless it is there already. Returns false if it does not fit. */
     boolean keep();
 }

@@ -18,6 +18,9 @@ import java.util.OptionalInt;
  * @param leaderId the current leader, as far as this node knows
  * @param highWatermark the end of the committed records, exclusive
  * @param logEndOffset the end of this replica's log, exclusive; at least the high watermark
+ * @param sizeBytes on the disk of this node
+ * @param remoteBytes in the bucket, if the topic is tiered. Some of them may be on the disk too
+ * @param pendingUploadBytes the sealed segments of a tiered topic that are not in the bucket yet
  * @param followers the status of the followers; empty unless this replica is the leader
  */
 @Unstable
@@ -32,9 +35,40 @@ public record ReplicaStatus(
         long highWatermark,
         long logEndOffset,
         long sizeBytes,
-        List<Follower> followers) {
+        List<Follower> followers,
+        long remoteBytes,
+        long pendingUploadBytes) {
     public ReplicaStatus {
         followers = List.copyOf(followers);
+    }
+
+    /** The status of a replica that is not tiered. */
+    public ReplicaStatus(
+            PartitionId partition,
+            Optional<TopicPartition> topicPartition,
+            boolean leader,
+            boolean writable,
+            OptionalInt leaderId,
+            int leaderEpoch,
+            long logStartOffset,
+            long highWatermark,
+            long logEndOffset,
+            long sizeBytes,
+            List<Follower> followers) {
+        this(
+                partition,
+                topicPartition,
+                leader,
+                writable,
+                leaderId,
+                leaderEpoch,
+                logStartOffset,
+                highWatermark,
+                logEndOffset,
+                sizeBytes,
+                followers,
+                0,
+                0);
     }
 
     /**

@@ -13,7 +13,7 @@ import java.util.Set;
  * @param schedulingDelayMs see {@link Impairment#schedulingDelayMs}
  * @param quorumRoundTripMs see {@link Liveness#quorumRoundTripMs}
  * @param heard the nodes whose heartbeats it receives
- * @param damaged the partitions whose replica on the node is damaged
+ * @param damaged the partitions whose replica on the node is damaged, or cannot use the bucket
  */
 public record NodeCondition(
         boolean diskFull,

@@ -12,6 +12,7 @@ import io.raftlog.budget.HeapShare;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.Isolation;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -329,10 +330,12 @@ final class FetchRequests extends KafkaEndpoint {
             short version,
             FetchResponseData response) {
         if (fetched.failure().isPresent()) {
+            ErrorCode code = fetched.failure().get().code();
             setError(
                     data,
                     fetched.partition(),
-                    KafkaErrors.of(fetched.failure().get().code()),
+                    // Kafka's consumer stops at the error that tells a producer to back off.
+                    code == ErrorCode.BUSY ? Errors.NOT_LEADER_OR_FOLLOWER : KafkaErrors.of(code),
                     version,
                     response);
         } else {

@@ -82,7 +82,8 @@ final class KafkaErrors {
             case CHANGE_IN_PROGRESS -> Errors.REASSIGNMENT_IN_PROGRESS;
             case OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
             case LIMIT_EXCEEDED, NODE_IN_USE, TOPIC_MIRRORED -> Errors.POLICY_VIOLATION;
-            case NOT_LEADER, REPLICA_NOT_HERE, NOT_READY, RECORDS_DAMAGED -> Errors.NOT_LEADER_OR_FOLLOWER;
+            case NOT_LEADER, REPLICA_NOT_HERE, NOT_READY, RECORDS_DAMAGED, BUCKET_UNAVAILABLE ->
+                Errors.NOT_LEADER_OR_FOLLOWER;
             // The outcome is unknown, so use an error after which librdkafka reports the records as "possibly
             // persisted".
             case LEADERSHIP_LOST -> Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND;
@@ -163,6 +164,7 @@ final class KafkaErrors {
                     NODE_IMPAIRED,
                     REPLICA_DIVERGED,
                     RETIRED_COPY_KEPT,
+                    OBJECTS_UNLISTED,
                     NODE_DOWN,
                     REPAIR_BLOCKED,
                     MOVES_PAUSED,

@@ -133,6 +133,12 @@ final class OffsetRequests {
                     : new OffsetPosition.Latest();
         } else if (timestamp == ListOffsetsRequest.MAX_TIMESTAMP) {
             return new OffsetPosition.LargestTimestamp(isolation);
+        } else if (timestamp == ListOffsetsRequest.EARLIEST_LOCAL_TIMESTAMP) {
+            return new OffsetPosition.EarliestLocal();
+        } else if (timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP) {
+            return new OffsetPosition.LatestTiered();
+        } else if (timestamp == ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP) {
+            return new OffsetPosition.EarliestPendingUpload();
         } else if (timestamp < 0) {
             return new OffsetPosition.Earliest();
         } else {
@@ -149,10 +155,7 @@ final class OffsetRequests {
 
     private ListOffsetsPartitionResponse fill(
             ListOffsetsPartitionResponse response, TimedOffset found, PartitionId id, long timestamp, short version) {
-        // There is no tiered storage, so queries for tiered offsets find nothing, as on a Kafka broker without it.
-        boolean remote = timestamp == ListOffsetsRequest.LATEST_TIERED_TIMESTAMP
-                || timestamp == ListOffsetsRequest.EARLIEST_PENDING_UPLOAD_TIMESTAMP;
-        if (found.offset() < 0 || remote) {
+        if (found.offset() < 0) {
             return response;
         }
         if (version >= HAS_LEADER_EPOCH) {

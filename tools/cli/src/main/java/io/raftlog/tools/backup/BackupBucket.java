@@ -2,12 +2,12 @@ package io.raftlog.tools.backup;
 
 import com.google.common.io.ByteSource;
 import io.raftlog.common.OwnerOnly;
+import io.raftlog.objectstore.ObjectStore;
+import io.raftlog.objectstore.ObjectStore.Metadata;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import io.raftlog.tools.mirror.Workers;
-import io.raftlog.tools.objectstore.ObjectStore;
-import io.raftlog.tools.objectstore.ObjectStore.Metadata;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -124,9 +124,7 @@ public final class BackupBucket implements BackupStore {
     }
 
     private Manifest read(String key) throws IOException {
-        try (InputStream in = store.get(key, 0)) {
-            return Manifest.parse(in.readAllBytes(), store.urlOf(key));
-        }
+        return Manifest.parse(store.read(key), store.urlOf(key));
     }
 
     /** Empty if another process has deleted the object since it was listed. */

@@ -203,7 +203,7 @@ record BackupSource(StoredBackup backup, int maxReplicas) implements Source {
     /** Reads the files of one partition in order. A file is always read from its beginning, for its checksum. */
     private static final class Cursor {
         private final Manifest.Partition partition;
-        private final Deque<RecordFile.Reader> files = new ArrayDeque<>();
+        private final Deque<BatchReader> files = new ArrayDeque<>();
         private long next;
 
         Cursor(PartitionFiles stored, Manifest.Partition partition, long offset) {
@@ -211,7 +211,7 @@ record BackupSource(StoredBackup backup, int maxReplicas) implements Source {
             this.next = offset;
             partition.files().stream()
                     .filter(file -> file.end() > offset)
-                    .forEach(file -> files.add(file.new Reader(stored)));
+                    .forEach(file -> files.add(stored.reader(file)));
         }
 
         /** Returns the next spans; none while it skips the batches before its offset. */

@@ -2,6 +2,7 @@ package io.raftlog.tools.backup;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.Reader;
 import java.util.OptionalLong;
 
 /** The record files of one partition in a backup. Thread-safe. */
@@ -14,4 +15,9 @@ interface PartitionFiles {
 
     /** Reads the file from a position on. The stream is empty if the file is shorter. */
     InputStream open(RecordFile file, long position) throws IOException;
+
+    /** Sends no request before the first read. */
+    default BatchReader reader(RecordFile file) {
+        return file.new Reader(this);
+    }
 }

@@ -5,7 +5,6 @@ import io.raftlog.record.CorruptBatchException;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.output.CommandFailure;
 import java.io.BufferedInputStream;
-import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -81,7 +80,7 @@ public record RecordFile(
     }
 
     /** Reads the file from its beginning. It cannot be used after a failure. */
-    final class Reader implements Closeable {
+    final class Reader implements BatchReader {
         private final PartitionFiles files;
         private final String file;
         private final CRC32C crc = new CRC32C();
@@ -94,12 +93,14 @@ public record RecordFile(
             this.file = files.locationOf(RecordFile.this);
         }
 
-        boolean isAtEnd() {
+        @Override
+        public boolean isAtEnd() {
             return position >= bytes;
         }
 
         /** Returns the next batches, of about this size. The checksum of the whole file is verified with the last ones. */
-        List<RecordBatch> read(int maxBytes) throws IOException {
+        @Override
+        public List<RecordBatch> read(int maxBytes) throws IOException {
             if (stream == null) {
                 stream = new DataInputStream(new BufferedInputStream(files.open(RecordFile.this, position), 64 << 10));
             }

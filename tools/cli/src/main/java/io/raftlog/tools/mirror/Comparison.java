@@ -133,7 +133,7 @@ public final class Comparison {
                         + (copy == null ? "is missing" : copy.partitions().size()) + " on the target");
                 continue;
             }
-            TopicSettings settings = TopicSettings.of(topic, overrides);
+            TopicSettings settings = TopicSettings.of(topic, overrides, source.isLive());
             settings.notes().forEach(note -> notes.add(topic.name() + ": " + note));
             settings.changesOf(copy)
                     .forEach((key, value) -> differences.add(

@@ -197,7 +197,7 @@ public final class Mirror implements AutoCloseable {
         this.offsetsMs = clock.millis();
         this.moments = new Moments(source, client, options.topics(), clock);
         this.momentSync = new GroupSync(client, source.isLive());
-        this.topicSync = new TopicSync(client, source.id(), options);
+        this.topicSync = new TopicSync(client, source.id(), source.isLive(), options);
         this.groupSync = new GroupSync(client, source.isLive());
         this.copier = new Copier(source.fetcher(), clock, options.bytesPerSecond());
         this.context = new PartitionMirror.Context(

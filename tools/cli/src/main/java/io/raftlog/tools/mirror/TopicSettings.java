@@ -1,6 +1,7 @@
 package io.raftlog.tools.mirror;
 
 import io.raftlog.client.admin.Topic;
+import io.raftlog.metadata.TieringConfigs;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.record.RecordBatch;
@@ -41,15 +42,26 @@ public record TopicSettings(Map<String, String> configs, List<String> notes) {
     private static Map<String, String> defaults() {
         Map<String, String> defaults = new HashMap<>(TopicConfigs.effective(Map.of(), 1, Map.of()));
         defaults.keySet().removeAll(OF_THE_NODES);
+        defaults.keySet().removeAll(TieringConfigs.KEYS);
         return Map.copyOf(defaults);
     }
 
-    /** @param overrides replace the source's settings, and are not checked */
-    static TopicSettings of(Source.Topic topic, Map<String, String> overrides) {
+    /**
+     * @param overrides replace the source's settings, and are not checked
+     * @param isLive whether the source is a cluster. Its tiering then says nothing about that of the target, which has other disks and its own bucket
+     */
+    static TopicSettings of(Source.Topic topic, Map<String, String> overrides, boolean isLive) {
         Map<String, String> configs = new TreeMap<>();
         List<String> notes = new ArrayList<>();
         new TreeMap<>(topic.configs()).forEach((key, value) -> {
             if (OF_THE_CLUSTER.matcher(key).matches() || overrides.containsKey(key)) {
+                return;
+            }
+            if (isLive && TieringConfigs.KEYS.contains(key)) {
+                if (TieringConfigs.enables(Map.of(key, value))) {
+                    notes.add(key + "=true is not copied. The target's topic defaults decide, unless you add -c " + key
+                            + "=true");
+                }
                 return;
             }
             Optional<String> refusal = !KNOWN.contains(key)

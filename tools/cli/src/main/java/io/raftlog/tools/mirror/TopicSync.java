@@ -41,9 +41,11 @@ final class TopicSync {
 
     private final RaftlogClient client;
     private final String sourceId;
+    private final boolean isLive;
     private final Mirror.Options options;
 
-    TopicSync(RaftlogClient client, String sourceId, Mirror.Options options) {
+    TopicSync(RaftlogClient client, String sourceId, boolean isLive, Mirror.Options options) {
+        this.isLive = isLive;
         this.client = client;
         this.sourceId = sourceId;
         this.options = options;
@@ -196,14 +198,14 @@ final class TopicSync {
 
     private TopicPlan plan(Source.Topic topic, Action action, Topic copy) {
         return new TopicPlan(
-                topic, nameOf(topic), markOf(topic), TopicSettings.of(topic, options.configs()), action, copy);
+                topic, nameOf(topic), markOf(topic), TopicSettings.of(topic, options.configs(), isLive), action, copy);
     }
 
     private NewTopic newTopic(Source.Topic topic) {
         int replicas = options.replicas() > 0 ? options.replicas() : topic.replicas();
         NewTopic created = NewTopic.of(nameOf(topic))
                 .withPartitions(topic.partitions())
-                .withConfigs(TopicSettings.of(topic, options.configs()).configs())
+                .withConfigs(TopicSettings.of(topic, options.configs(), isLive).configs())
                 .withConfig(TopicConfigs.MIRROR_SOURCE, markOf(topic));
         return replicas > 0 ? created.withReplicationFactor(replicas) : created;
     }

@@ -3,10 +3,10 @@ package io.raftlog.tools.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.ByteSource;
+import io.raftlog.objectstore.ObjectStore;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
-import io.raftlog.tools.objectstore.ObjectStore;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -250,14 +250,14 @@ class BackupBucketProperties {
         }
 
         @Override
-        public InputStream get(String key, long position) throws IOException {
+        public InputStream get(String key, long position, long end) throws IOException {
             beforeRequest();
             Stored object = objects.get(key);
             if (object == null) {
                 throw new NoSuchFileException(key);
             }
             return new ByteArrayInputStream(
-                    object.content().slice(position, Long.MAX_VALUE - position).read());
+                    object.content().slice(position, end - position).read());
         }
 
         @Override

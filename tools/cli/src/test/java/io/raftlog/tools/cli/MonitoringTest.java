@@ -88,6 +88,8 @@ class MonitoringTest {
             "disk_free_bytes",
             "disk_free_min_bytes",
             "topic_size_bytes",
+            "remote_unavailable",
+            "remote_downloaded_bytes_total",
             "mirror_lag_records",
             "mirror_lag_seconds",
             "mirror_stopped_partitions",

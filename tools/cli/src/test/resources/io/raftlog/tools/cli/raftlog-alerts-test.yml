@@ -82,3 +82,14 @@ tests:
     alertname: RaftlogLoginsFail
     exp_alerts: [{exp_labels: {severity: warning, result: failed, node: "2"}, exp_annotations: {summary: "logins keep failing on node 2", run: "grep login_failed audit.log, in the node's data directory"}}]
   - {eval_time: 15m, alertname: RaftlogRequestsDenied}
+- interval: 15s
+  input_series:
+  - {series: 'raftlog_remote_unavailable{cluster="prod",node="2"}', values: '1x40'}
+  - {series: 'raftlog_disk_free_bytes{cluster="prod",node="2"}', values: '7900-15x40'}
+  - {series: 'raftlog_disk_free_min_bytes{cluster="prod",node="2"}', values: '100x40'}
+  alert_rule_test:
+  - eval_time: 10m
+    alertname: RaftlogBucketUnavailable
+    exp_alerts:
+    - exp_labels: {cluster: prod, node: "2", severity: critical}
+      exp_annotations: {summary: "node 2 cannot use the bucket, or objects in it; its disk is full in 2h 0m 0s", run: "raftlog cluster health"}

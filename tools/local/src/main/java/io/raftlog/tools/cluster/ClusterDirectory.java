@@ -68,6 +68,11 @@ final class ClusterDirectory {
         return node(id).resolve("data");
     }
 
+    /** The bucket of tiered topics. */
+    Path bucket() {
+        return root.resolve("bucket");
+    }
+
     Path logs(int id) {
         return node(id).resolve("logs");
     }
@@ -194,6 +199,7 @@ final class ClusterDirectory {
             for (ClusterState.Member node : state.nodes()) {
                 FileTree.delete(node(node.id()));
             }
+            FileTree.delete(bucket());
             for (Path file : new LocalKeys(root).files()) {
                 Files.deleteIfExists(file);
             }

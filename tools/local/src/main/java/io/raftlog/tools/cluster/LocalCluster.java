@@ -165,6 +165,11 @@ public final class LocalCluster implements AutoCloseable {
         return new LocalCluster(directory);
     }
 
+    /** The directory that tiered topics use as their bucket, unless the settings name another. */
+    public Path bucket() {
+        return directory.bucket();
+    }
+
     /** The cluster in this directory; empty if there is none. */
     public static Optional<LocalCluster> open(Path root) {
         ClusterDirectory directory = new ClusterDirectory(root);

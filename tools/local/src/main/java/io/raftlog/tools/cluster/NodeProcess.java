@@ -1,5 +1,6 @@
 package io.raftlog.tools.cluster;
 
+import io.raftlog.broker.config.RemoteSettings;
 import io.raftlog.broker.config.TlsSettings;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.protocol.ErrorCode;
@@ -7,6 +8,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +47,11 @@ final class NodeProcess {
         if (cluster.racks() > 0) {
             config.setProperty("node.rack", cluster.rackOf(node.id()));
         }
+        // Another distribution may be too old for the setting.
+        if (node.program().isEmpty()) {
+            config.setProperty(
+                    RemoteSettings.URL, "file://" + directory.bucket().toAbsolutePath());
+        }
         cluster.config().forEach(config::setProperty);
         node.config().forEach(config::setProperty);
         LocalKeys.in(directory.root()).ifPresent(keys -> {
@@ -65,6 +72,9 @@ final class NodeProcess {
         try {
             OwnerOnly.createDirectory(directory.node(node.id()));
             OwnerOnly.createDirectory(directory.logs(node.id()));
+            if (!Files.exists(directory.bucket(), LinkOption.NOFOLLOW_LINKS)) {
+                OwnerOnly.createDirectory(directory.bucket());
+            }
             Path file = directory.node(node.id()).resolve("jvm.options");
             String options = String.join("\n", JvmOptions.SERVER) + "\n" + JvmOptions.resource(JVM_OPTIONS);
             OwnerOnly.write(file, hasKeys ? withFastCiphers(options, directory.node(node.id())) : options);

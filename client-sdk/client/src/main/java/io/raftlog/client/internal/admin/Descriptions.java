@@ -108,7 +108,9 @@ public final class Descriptions {
                 replica.getHighWatermark(),
                 replica.getLogEndOffset(),
                 replica.getSizeBytes(),
-                followers(replica.getFollowersList()));
+                followers(replica.getFollowersList()),
+                replica.getRemoteBytes(),
+                replica.getPendingUploadBytes());
     }
 
     private static List<ReplicaStatus.Follower> followers(List<FollowerStatus> followers) {

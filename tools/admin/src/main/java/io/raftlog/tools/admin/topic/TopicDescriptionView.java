@@ -7,6 +7,7 @@ import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.ReplicaStatus.Follower;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.admin.TopicDescription;
+import io.raftlog.metadata.TieringConfigs;
 import io.raftlog.model.Racks;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.Table;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param sizeBytes the total size of one replica of each partition; null if a leader did not respond
  * @param acknowledgedOn the number of replicas that have a record on disk before it is acknowledged
  * @param futureRecords for each partition that has records with a future timestamp, the first such record
+ * @param remote left out unless the topic is tiered, or has records in the bucket
  * @param racks the rack of each node that has one; left out if none has
  */
 public record TopicDescriptionView(
@@ -36,7 +38,34 @@ public record TopicDescriptionView(
         @Nullable Long sizeBytes,
         List<Partition> partitions,
         List<FutureRecord> futureRecords,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<Integer, String> racks) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<Integer, String> racks,
+        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Remote remote) {
+
+    /**
+     * What the leaders that have responded report about the bucket.
+     *
+     * @param pendingBytes the sealed segments that are not uploaded yet
+     */
+    public record Remote(long bytes, long pendingBytes) {
+        private static @Nullable Remote of(TopicDescription description) {
+            List<ReplicaStatus> leaders = description.partitions().stream()
+                    .flatMap(partition -> partition.leaderStatus().stream())
+                    .toList();
+            var remote = new Remote(
+                    leaders.stream().mapToLong(ReplicaStatus::remoteBytes).sum(),
+                    leaders.stream()
+                            .mapToLong(ReplicaStatus::pendingUploadBytes)
+                            .sum());
+            return remote.bytes() > 0
+                            || TieringConfigs.isTiered(description.topic().effectiveConfigs())
+                    ? remote
+                    : null;
+        }
+
+        public String summary() {
+            return Units.bytes(bytes) + " uploaded · " + Units.bytes(pendingBytes) + " waiting";
+        }
+    }
     /** A follower is reported as lagging if it has had no contact with the leader for longer than this. */
     private static final Duration MAX_SILENCE = Duration.ofSeconds(4);
 
@@ -85,7 +114,8 @@ public record TopicDescriptionView(
                         .map(TopicDescriptionView::partition)
                         .toList(),
                 futureRecords,
-                new TreeMap<>(description.racks()));
+                new TreeMap<>(description.racks()),
+                Remote.of(description));
     }
 
     /** Creates the view of a topic without searching for records with a future timestamp. */
@@ -133,7 +163,7 @@ public record TopicDescriptionView(
         List<String> lines = new ArrayList<>();
         lines.add(heading(topic)
                 + (records == null ? "" : " · " + Units.count(records) + " records")
-                + (sizeBytes == null ? "" : " · " + Units.bytes(sizeBytes)));
+                + (sizeBytes == null ? "" : " · " + Units.bytes(sizeBytes) + (remote == null ? "" : " on disk")));
         lines.add("acked means    on disk on " + acknowledgedOn + " of "
                 + Units.plural(topic.replicationFactor(), "node"));
         lines.add("survives       " + survives());
@@ -141,6 +171,9 @@ public record TopicDescriptionView(
             lines.add("configs        hidden: they need the permission describe-configs on the topic");
         } else if (topic.effectiveConfigs().containsKey("cleanup.policy")) {
             lines.add("keeps          " + keeps(topic));
+        }
+        if (remote != null) {
+            lines.add("bucket         " + remote.summary());
         }
         if (!topic.configs().isEmpty()) {
             lines.add("configs        "

@@ -1,11 +1,15 @@
 package io.raftlog.tools.cli.backup;
 
+import io.raftlog.objectstore.DirectoryStore;
+import io.raftlog.objectstore.NoCredentialsException;
+import io.raftlog.objectstore.ObjectStore;
+import io.raftlog.objectstore.S3Options;
+import io.raftlog.objectstore.S3Store;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.BackupBucket;
 import io.raftlog.tools.backup.BackupFolder;
 import io.raftlog.tools.backup.BackupStore;
 import io.raftlog.tools.cli.command.Stdio;
-import io.raftlog.tools.objectstore.S3Store;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -19,9 +23,6 @@ import picocli.CommandLine.Option;
 final class BucketOptions {
     /** Also matches a URL with one slash, which must not become the name of a local folder. */
     private static final Pattern URL = Pattern.compile("\\w\\w+:/.*", Pattern.DOTALL);
-
-    private static final Pattern ENDPOINT =
-            Pattern.compile("https?://([\\w.-]+|\\[[\\p{XDigit}:.]+])(:\\d+)?(/[\\w./-]*)?");
 
     @Option(
             names = "--s3-endpoint",
@@ -43,19 +44,46 @@ final class BucketOptions {
         if (!URL.matcher(location).matches()) {
             return new BackupFolder(stdio.directory().resolve(location));
         }
-        var options = new S3Store.Options(
+        return BackupBucket.at(location, url -> openBucket(url, stdio), InstantSource.system());
+    }
+
+    /** @param location a path, or a URL */
+    ObjectStore openStore(String location, Stdio stdio) throws IOException {
+        if (location.startsWith("file:///")) {
+            return new DirectoryStore(Path.of(location.substring("file://".length())));
+        }
+        return URL.matcher(location).matches()
+                ? openBucket(location, stdio)
+                : new DirectoryStore(stdio.directory().resolve(location));
+    }
+
+    private ObjectStore openBucket(String url, Stdio stdio) throws IOException {
+        var options = new S3Options(
                 Optional.ofNullable(endpoint)
                         .or(() -> stdio.variable("AWS_ENDPOINT_URL_S3"))
                         .or(() -> stdio.variable("AWS_ENDPOINT_URL"))
                         .map(BucketOptions::parseEndpoint),
+                Optional.empty(),
                 Optional.ofNullable(caFile)
                         .or(() -> stdio.variable("AWS_CA_BUNDLE").map(Path::of))
-                        .map(stdio.directory()::resolve));
-        return BackupBucket.at(location, url -> S3Store.open(url, options), InstantSource.system());
+                        .map(stdio.directory()::resolve),
+                Optional.empty());
+        if (!S3Options.URL.matcher(url).matches()) {
+            // The URL is not repeated, because it may contain a password.
+            throw CommandFailure.usage(
+                    "the URL of a bucket is s3://BUCKET or s3://BUCKET/PREFIX",
+                    "the address of a server belongs in --s3-endpoint, and credentials in $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY");
+        }
+        try {
+            return S3Store.open(url, options);
+        } catch (NoCredentialsException e) {
+            throw CommandFailure.failed(
+                    NoCredentialsException.PROBLEM, NoCredentialsException.HINT, String.valueOf(e.getMessage()));
+        }
     }
 
     private static URI parseEndpoint(String url) {
-        if (!ENDPOINT.matcher(url).matches()) {
+        if (!S3Options.ENDPOINT.matcher(url).matches()) {
             // The URL is not repeated, because it may contain a password.
             throw CommandFailure.usage("the endpoint of a bucket is http://HOST[:PORT] or https://HOST[:PORT]");
         }

@@ -4,6 +4,7 @@ import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.backup.BackupStore;
@@ -11,6 +12,7 @@ import io.raftlog.tools.backup.Manifest;
 import io.raftlog.tools.backup.Restore;
 import io.raftlog.tools.backup.Restore.Planned;
 import io.raftlog.tools.backup.StoredBackup;
+import io.raftlog.tools.backup.TieredHistory;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Progress;
 import io.raftlog.tools.mirror.Mirror;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -84,7 +87,8 @@ public final class RestoreCommand extends ChangingSubcommand {
 
     @Parameters(
             paramLabel = "LOCATION",
-            description = "A backup, or a folder or s3://BUCKET/PREFIX with backups, of which the newest is used.")
+            description =
+                    "A backup, or a folder or s3://BUCKET/PREFIX with backups, of which the newest is used. With --tiered, the remote.url of a cluster.")
     String location = "";
 
     @Option(
@@ -125,6 +129,25 @@ public final class RestoreCommand extends ChangingSubcommand {
     @Option(names = "--without-users", description = "Leave out users, ACLs and quotas, as --topic does.")
     boolean withoutUsers;
 
+    @Option(
+            names = "--tiered",
+            description =
+                    "Restore what tiered topics have uploaded, after their deletion or the loss of their cluster.")
+    boolean tiered;
+
+    @Option(
+            names = "--topic-id",
+            paramLabel = "ID",
+            description = "With --tiered, chooses among topics that have had the same name. May be repeated.")
+    Set<UUID> topicIds = Set.of();
+
+    @Option(
+            names = "--generation",
+            paramLabel = "NUMBER",
+            description =
+                    "With --tiered, restores the history from before a cluster recover. The plan names the number.")
+    int generation = Integer.MAX_VALUE;
+
     @Option(names = "--apply", description = "Restore the backup.")
     boolean apply;
 
@@ -133,13 +156,32 @@ public final class RestoreCommand extends ChangingSubcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        try (BackupStore store = bucket.open(location, stdio())) {
-            restore(store, store.find());
+        if (tiered) {
+            restoreTiered();
+        } else if (!topicIds.isEmpty() || generation != Integer.MAX_VALUE) {
+            throw CommandFailure.usage("--topic-id and --generation need --tiered");
+        } else {
+            try (BackupStore store = bucket.open(location, stdio())) {
+                restore(store.toString(), store.find());
+            }
         }
         return ExitCode.OK;
     }
 
-    private void restore(BackupStore store, StoredBackup backup) throws Exception {
+    private void restoreTiered() throws Exception {
+        try (var history = new TieredHistory(bucket.openStore(location, stdio()))) {
+            StoredBackup backup =
+                    history.load(new TieredHistory.Selection(Set.copyOf(topics), topicIds, generation), this::say);
+            say("the bucket lacks the records that were not uploaded yet, topics that are not tiered, groups and users."
+                    + " Each partition ends where its uploads did, so a transaction may be restored in part");
+            if (apply) {
+                history.claim(this::say);
+            }
+            restore(location, backup);
+        }
+    }
+
+    private void restore(String store, StoredBackup backup) throws Exception {
         Restore restore = new Restore(
                 client(),
                 backup,

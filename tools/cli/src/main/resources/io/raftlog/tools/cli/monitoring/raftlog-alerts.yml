@@ -10,7 +10,7 @@ groups:
   - record: raftlog:node
     expr: >-
       max without (holder) (label_replace(
-      {__name__=~"raftlog_(metadata_leader|replicas_quarantined|node_notices|disk_free_bytes|disk_free_min_bytes|budget_pressure|certificates_expiring|series_hidden)"},
+      {__name__=~"raftlog_(metadata_leader|replicas_quarantined|node_notices|disk_free_bytes|disk_free_min_bytes|budget_pressure|certificates_expiring|series_hidden|remote_unavailable)"},
       "metric", "$1", "__name__", "raftlog_(.*)"))
       or (raftlog:node and on (job, instance) up == 0)
   # A cluster is forgotten a day after its last target was removed.
@@ -95,6 +95,12 @@ groups:
     for: 30m
     labels: {severity: warning}
     annotations: {summary: "node {{ $labels.node }} will run out of disk space within a day, at the rate of the last 6 hours", run: "raftlog topic list -o wide"}
+  # Tiered topics keep their records on the disk meanwhile.
+  - alert: RaftlogBucketUnavailable
+    expr: max without (metric) (raftlog:node{metric="remote_unavailable"}) > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations: {summary: "node {{ $labels.node }} cannot use the bucket, or objects in it{{ range printf `(raftlog_disk_free_bytes{cluster=%q, node=%q} - raftlog_disk_free_min_bytes) / (-deriv(raftlog_disk_free_bytes[5m]) > 0)` $labels.cluster $labels.node | query }}; its disk is full in {{ .Value | humanizeDuration }}{{ end }}", run: "raftlog cluster health"}
   # The holder is no label of the alert, which would otherwise resolve when another takes the lead.
   - alert: RaftlogBudgetScarce
     expr: max without (metric) (raftlog:node{metric="budget_pressure"}) > 0.8

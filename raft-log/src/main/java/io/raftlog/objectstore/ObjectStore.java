@@ -1,4 +1,4 @@
-package io.raftlog.tools.objectstore;
+package io.raftlog.objectstore;
 
 import com.google.common.io.ByteSource;
 import java.io.IOException;
@@ -23,11 +23,23 @@ public interface ObjectStore extends AutoCloseable {
     void put(String key, ByteSource content) throws IOException;
 
     /**
-     * Reads an object from a position to its end. The stream never ends early: after a broken connection it continues, or throws.
+     * Reads an object from {@code position}, inclusive, to {@code end}, exclusive, or to its own end. The stream never ends early: after a broken connection it continues, or throws.
      *
      * @throws NoSuchFileException if there is no such object
      */
-    InputStream get(String key, long position) throws IOException;
+    InputStream get(String key, long position, long end) throws IOException;
+
+    /** Reads an object from a position to its end. */
+    default InputStream get(String key, long position) throws IOException {
+        return get(key, position, Long.MAX_VALUE);
+    }
+
+    /** Reads a whole object into memory. */
+    default byte[] read(String key) throws IOException {
+        try (InputStream in = get(key, 0)) {
+            return in.readAllBytes();
+        }
+    }
 
     /** Returns the objects whose keys begin with {@code prefix}. A long listing is not atomic: it proceeds in the order of the keys. */
     NavigableMap<String, Metadata> list(String prefix) throws IOException;

@@ -1,11 +1,11 @@
-package io.raftlog.tools.objectstore;
+package io.raftlog.objectstore;
 
 import com.google.common.base.Throwables;
 import com.google.common.io.ByteSource;
 import io.raftlog.protocol.Names;
 import io.raftlog.tls.PemFile;
 import io.raftlog.tls.TlsFileException;
-import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tls.TrustedCas;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,21 +15,16 @@ import java.net.URI;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.DigestOutputStream;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.ResponseInputStream;
@@ -57,15 +52,6 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  * multipart upload behind.
  */
 public final class S3Store implements ObjectStore {
-    /**
-     * @param endpoint empty for Amazon's S3
-     * @param caFile the CAs of the endpoint, in PEM format; empty for those of the JVM
-     */
-    public record Options(Optional<URI> endpoint, Optional<Path> caFile) {}
-
-    /** No part of the prefix is empty or only dots, because servers normalize such paths differently. */
-    private static final Pattern URL = Pattern.compile("s3://([\\w.-]+)((?:/(?!\\.+(?:/|$))[^/\\p{Cntrl}]+)*)/?");
-
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
@@ -80,10 +66,10 @@ public final class S3Store implements ObjectStore {
     /** Empty, or ends with a slash. */
     private final String prefix;
 
-    private final Options options;
+    private final S3Options options;
     private final S3Client client;
 
-    private S3Store(String bucket, String prefix, Options options, S3Client client) {
+    private S3Store(String bucket, String prefix, S3Options options, S3Client client) {
         this.bucket = bucket;
         this.prefix = prefix;
         this.options = options;
@@ -93,22 +79,20 @@ public final class S3Store implements ObjectStore {
     /**
      * Finds the credentials, and sends no request to the bucket.
      *
-     * @param url {@code s3://BUCKET} or {@code s3://BUCKET/PREFIX}
-     * @throws CommandFailure if the URL is invalid, or there are no credentials
+     * @param url must match {@link S3Options#URL}
+     * @throws NoCredentialsException if there are none
      */
-    public static S3Store open(String url, Options options) throws IOException {
-        Matcher parts = URL.matcher(url);
+    public static S3Store open(String url, S3Options options) throws IOException {
+        Matcher parts = S3Options.URL.matcher(url);
         if (!parts.matches()) {
             // The URL is not repeated, because it may contain a password.
-            throw CommandFailure.usage(
-                    "the URL of a bucket is s3://BUCKET or s3://BUCKET/PREFIX",
-                    "the address of a server belongs in --s3-endpoint, and credentials in $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY");
+            throw new IllegalArgumentException("the URL of a bucket is invalid");
         }
         String prefix = parts.group(2).isEmpty() ? "" : parts.group(2).substring(1) + "/";
         return new S3Store(parts.group(1), prefix, options, client(options));
     }
 
-    private static S3Client client(Options options) throws IOException {
+    private static S3Client client(S3Options options) throws IOException {
         UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder()
                 .connectionTimeout(CONNECT_TIMEOUT)
                 .socketTimeout(REQUEST_TIMEOUT);
@@ -120,7 +104,7 @@ public final class S3Store implements ObjectStore {
         S3ClientBuilder client = S3Client.builder()
                 .httpClientBuilder(http)
                 .credentialsProvider(credentials())
-                .region(region(isAmazon))
+                .region(options.region().map(Region::of).orElseGet(() -> region(isAmazon)))
                 .crossRegionAccessEnabled(isAmazon)
                 .forcePathStyle(!isAmazon)
                 // Many compatible stores know neither the SDK's newer checksums nor its chunked encoding.
@@ -134,17 +118,14 @@ public final class S3Store implements ObjectStore {
         return client.build();
     }
 
-    private static DefaultCredentialsProvider credentials() {
+    private static DefaultCredentialsProvider credentials() throws NoCredentialsException {
         DefaultCredentialsProvider chain = DefaultCredentialsProvider.builder().build();
         try {
             chain.resolveCredentials();
             return chain;
         } catch (SdkException e) {
             chain.close();
-            throw CommandFailure.failed(
-                    "there are no credentials for the bucket",
-                    "set $AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY or $AWS_PROFILE, or give this machine or pod a role",
-                    "AWS's SDK has tried: " + String.valueOf(e.getMessage()).replaceFirst("(?s)^.*?\\) : ", ""));
+            throw new NoCredentialsException(String.valueOf(e.getMessage()).replaceFirst("(?s)^.*?\\) : ", ""));
         }
     }
 
@@ -162,16 +143,11 @@ public final class S3Store implements ObjectStore {
 
     private static TrustManager[] trust(Path caFile) throws IOException {
         try {
-            KeyStore cas = KeyStore.getInstance(KeyStore.getDefaultType());
-            cas.load(null, null);
-            for (X509Certificate ca : PemFile.read(caFile).certificates()) {
-                cas.setCertificateEntry("ca-" + cas.size(), ca);
-            }
-            TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            factory.init(cas);
-            return factory.getTrustManagers();
-        } catch (GeneralSecurityException | TlsFileException e) {
-            throw CommandFailure.failed("cannot use the CAs of the bucket: " + e.getMessage());
+            return new TrustManager[] {
+                TrustedCas.trustManagerOf(PemFile.read(caFile).certificates())
+            };
+        } catch (TlsFileException e) {
+            throw new IOException("cannot use the CAs of the bucket: " + e.getMessage(), e);
         }
     }
 
@@ -190,6 +166,7 @@ public final class S3Store implements ObjectStore {
                     put -> put.bucket(bucket)
                             .key(prefix + key)
                             .contentMD5(md5)
+                            .storageClass(options.storageClass().orElse(null))
                             .overrideConfiguration(call -> call.apiCallAttemptTimeout(timeout)),
                     RequestBody.fromContentProvider(() -> open(content), bytes, "application/octet-stream"));
         } catch (SdkException e) {
@@ -216,9 +193,9 @@ public final class S3Store implements ObjectStore {
     }
 
     @Override
-    public InputStream get(String key, long position) throws IOException {
+    public InputStream get(String key, long position, long end) throws IOException {
         try {
-            return new Download(key, position);
+            return position >= end ? InputStream.nullInputStream() : new Download(key, position, end);
         } catch (EOFException beyondTheEnd) {
             return InputStream.nullInputStream();
         }
@@ -264,7 +241,7 @@ public final class S3Store implements ObjectStore {
         } else {
             boolean isTls = Throwables.getCausalChain(cause).stream().anyMatch(SSLException.class::isInstance);
             reason = options.endpoint().map(URI::toString).orElse("Amazon's S3") + ": " + Throwables.getRootCause(cause)
-                    + (isTls ? "; a private CA belongs in --s3-ca" : "");
+                    + (isTls ? "; a private CA belongs in --s3-ca, or in remote.ca of a node" : "");
         }
         return new IOException(action + " of " + urlOf(key) + " has failed: " + Names.escaped(reason), cause);
     }
@@ -277,11 +254,13 @@ public final class S3Store implements ObjectStore {
     /** The body of a GET. The SDK retries only until the headers have arrived, so this class requests the rest if the body breaks off. */
     private final class Download extends InputStream {
         private final String key;
+        private final long limit;
         private final long end;
         private long position;
         private ResponseInputStream<GetObjectResponse> body;
 
-        Download(String key, long position) throws IOException {
+        Download(String key, long position, long limit) throws IOException {
+            this.limit = limit;
             this.key = key;
             this.position = position;
             this.body = request();
@@ -289,9 +268,10 @@ public final class S3Store implements ObjectStore {
         }
 
         private ResponseInputStream<GetObjectResponse> request() throws IOException {
+            String range = "bytes=" + position + "-" + (limit == Long.MAX_VALUE ? "" : limit - 1);
             try {
-                return client.getObject(get ->
-                        get.bucket(bucket).key(prefix + key).range(position == 0 ? null : "bytes=" + position + "-"));
+                return client.getObject(
+                        get -> get.bucket(bucket).key(prefix + key).range(range.equals("bytes=0-") ? null : range));
             } catch (NoSuchKeyException e) {
                 throw new NoSuchFileException(urlOf(key));
             } catch (SdkException e) {

@@ -1,0 +1,559 @@
+package io.raftlog.broker;
+
+import static io.raftlog.broker.TestCluster.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.raftlog.log.remote.Catalog;
+import io.raftlog.log.remote.Claims;
+import io.raftlog.objectstore.DirectoryStore;
+import io.raftlog.protocol.ByteStrings;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.AppendCopiesRequest;
+import io.raftlog.protocol.v1.DeleteTopicRequest;
+import io.raftlog.protocol.v1.FetchedPartition;
+import io.raftlog.protocol.v1.Notice;
+import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.protocol.v1.TruncateCopyRequest;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
+import io.raftlog.tier.Slow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Real nodes with a directory as their bucket. */
+@Slow("waits for uploads and deletions on real nodes")
+@Timeout(180)
+class TieredClusterTest {
+    private static final Map<String, String> TIERED =
+            Map.of("remote.storage.enable", "true", "local.retention.ms", "0");
+    private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+
+    @TempDir
+    private Path folder;
+
+    private TestCluster nodes = new TestCluster(Path.of(""), 0);
+    private PartitionId orders = PartitionId.getDefaultInstance();
+    private final List<String> acknowledged = new ArrayList<>();
+
+    private Path bucket() {
+        return folder.resolve("bucket");
+    }
+
+    private void start(int founders, Map<String, String> configs) throws Exception {
+        Files.createDirectory(bucket());
+        nodes = new TestCluster(folder, founders)
+                .with(Map.of(
+                        "remote.url", "file://" + bucket(),
+                        "remote.delete.delay.ms", "1000",
+                        "retention.check.interval.ms", "200",
+                        "checkpoint.interval.ms", "1000"))
+                .withKafka()
+                .start();
+        orders = TestClient.partition(nodes.create("orders", 1, founders, configs), 0);
+        nodes.awaitStable();
+    }
+
+    @AfterEach
+    void stop() {
+        nodes.close();
+    }
+
+    @Test
+    void kafkasClientsCannotTellWhereARecordIs() throws Exception {
+        start(3, TIERED);
+        long timeMs = System.currentTimeMillis();
+        try (var producer = new KafkaProducer<>(
+                kafka(Map.of("transactional.id", "shop")), new StringSerializer(), new StringSerializer())) {
+            producer.initTransactions();
+            for (int i = 0; i < 4; i++) {
+                producer.beginTransaction();
+                producer.send(new ProducerRecord<>("orders", 0, timeMs - 100 + i, "key", "value " + i))
+                        .get();
+                if (i == 1) {
+                    // The marker is then in a later segment than the record.
+                    eventually().until(() -> segments(nodes.leaderOf(orders)).last() > 2);
+                    producer.abortTransaction();
+                } else {
+                    producer.commitTransaction();
+                }
+            }
+        }
+        eventually().until(() -> nodes.endOffset(orders) == 8);
+        leaveTheDisks();
+        nodes.restartAll();
+
+        assertThat(consume("read_committed", 3)).containsExactly("value 0", "value 2", "value 3");
+        assertThat(consume("read_uncommitted", 4)).containsExactly("value 0", "value 1", "value 2", "value 3");
+        assertThat(readAll()).startsWith("0=value 0", "4=value 2", "6=value 3").hasSize(4);
+        try (Admin admin = Admin.create(kafka(Map.of()))) {
+            assertThat(offset(admin, OffsetSpec.earliest())).isZero();
+            assertThat(offset(admin, OffsetSpec.forTimestamp(timeMs - 100))).isZero();
+            assertThat(offset(admin, OffsetSpec.earliestLocal())).isEqualTo(8);
+            eventually().until(() -> offset(admin, OffsetSpec.latestTiered()) == 8);
+            assertThat(offset(admin, OffsetSpec.earliestPendingUpload())).isEqualTo(9);
+        }
+    }
+
+    @Test
+    void aNewReplicaCopiesOnlyWhatTheLeaderHasOnItsDisk() throws Exception {
+        start(3, TIERED);
+        produce();
+        produce();
+        leaveTheDisks();
+        // A short Raft log is replicated instead of a seed.
+        eventually().until(() -> nodes.files(nodes.leaderOf(orders)).firstEntry(NodeFiles.groupOf(orders)) > 3);
+
+        nodes.start(4);
+        nodes.move("orders", 0, List.of(4, 1, 2));
+        eventually().until(() -> nodes.leaderOf(orders) == 4);
+
+        assertThat(segments(4).first()).isEqualTo(2);
+        assertThat(readAll()).isEqualTo(acknowledged);
+    }
+
+    @Test
+    void aBucketThatIsDownStopsOnlyTheReadersOfOldRecords() throws Exception {
+        start(3, TIERED);
+        produce();
+        leaveTheDisks();
+        int epoch = nodes.replica(1, orders).orElseThrow().getLeaderEpoch();
+        Files.move(bucket(), folder.resolve("away"));
+
+        produce();
+        produce();
+        assertThat(fetch(0).getError().getCode()).isEqualTo(ErrorCode.BUCKET_UNAVAILABLE.id());
+        awaitNotice(1, "cannot use the bucket: there is no directory");
+        assertThat(segments(1).first()).isEqualTo(1);
+        assertThat(TestClient.read(fetch(3).getBatches())).containsExactly(acknowledged.get(3));
+        assertThat(nodes.replica(1, orders).orElseThrow().getLeaderEpoch()).isEqualTo(epoch);
+
+        Files.move(folder.resolve("away"), bucket());
+        leaveTheDisks();
+        assertThat(readAll()).isEqualTo(acknowledged);
+        eventually().until(() -> nodes.status(1).getNoticesCount() == 0);
+    }
+
+    @Test
+    void aDamagedObjectIsWrittenAgainBeforeItsRecordsLeaveTheDisk() throws Exception {
+        start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));
+        produce();
+        eventually().until(() -> uploadedEnd() == 1);
+        Path object = objects().get(0);
+        byte[] intact = Files.readAllBytes(object);
+        byte[] damaged = intact.clone();
+        // No CRC of the batch covers its leader epoch.
+        damaged[15] ^= 1;
+        Files.write(object, damaged);
+
+        nodes.setConfig("orders", "local.retention.ms", "0");
+        leaveTheDisks();
+
+        assertThat(object).hasBinaryContent(intact);
+        assertThat(readAll()).isEqualTo(acknowledged);
+    }
+
+    @Test
+    void aLostObjectIsNoticedBeforeAConsumerNeedsItAndResetsNoOffset() throws Exception {
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+        Files.delete(objects().get(0));
+
+        awaitNotice(1, "raftlog topic trim orders --partition 0 --before 1 --apply");
+        assertThat(fetch(0).getError().getCode()).isEqualTo(ErrorCode.BUCKET_UNAVAILABLE.id());
+        trim(1);
+        eventually().until(() -> nodes.status(1).getNoticesCount() == 0);
+    }
+
+    @Test
+    void aDamagedLocalBatchIsRepairedFromTheBucket() throws Exception {
+        start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));
+        produce();
+        eventually().until(() -> uploadedEnd() == 1);
+
+        nodes.files(1).flipBit(NodeFiles.groupOf(orders));
+
+        assertThat(readAll()).isEqualTo(acknowledged);
+    }
+
+    @Test
+    void noObjectIsDeletedWhileAnotherClusterClaimsIt() throws Exception {
+        start(1, TIERED);
+        produce();
+        eventually().until(() -> uploadedEnd() == 1);
+        produce();
+        leaveTheDisks();
+        var store = new DirectoryStore(bucket());
+        var id = io.raftlog.model.PartitionId.fromUuid(NodeFiles.groupOf(orders));
+        String claim = Claims.write(store, UUID.randomUUID(), Duration.ofHours(1), Map.of(id, 1L));
+
+        trim(3);
+        eventually().until(() -> !objects().get(0).getFileName().toString().startsWith("%020d".formatted(0)));
+        assertThat(objects().get(0).getFileName().toString()).startsWith("%020d".formatted(1));
+
+        PartitionId other = TestClient.partition(nodes.create("other", 1, 1, TIERED), 0);
+        nodes.append(other, "value");
+        eventually().until(() -> Catalog.list(store).size() == 2);
+        for (String topic : List.of("orders", "other")) {
+            nodes.anyClient()
+                    .cluster()
+                    .deleteTopic(DeleteTopicRequest.newBuilder().setName(topic).build());
+        }
+        eventually().until(() -> Catalog.list(store).size() == 1);
+        assertThat(objects().get(0).getFileName().toString()).startsWith("%020d".formatted(1));
+
+        store.delete(claim);
+        eventually()
+                .until(() ->
+                        store.list("topics/").isEmpty() && Catalog.list(store).isEmpty());
+    }
+
+    @Test
+    void retentionCoversTheBucketAndSparesWhatAnotherHistoryHasUploaded() throws Exception {
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+        Path abandoned = Files.copy(
+                objects().get(0), objects().get(0).resolveSibling("%020d-%020d-7-%016x.log".formatted(0, 1, 1)));
+
+        nodes.setConfig("orders", "retention.ms", "1");
+
+        eventually().until(() -> objects().equals(List.of(abandoned)));
+        awaitNotice(1, "that its log does not list");
+    }
+
+    @Test
+    void aReplicaThatHasDivergedWhereTheOthersHaveOnlyTheBucketIsKeptAside() throws Exception {
+        start(3, TIERED);
+        produce();
+        nodes.stop(3);
+        nodes.stop(2);
+        nodes.files(2).takeSnapshot();
+        nodes.startNode(2);
+        nodes.append(orders, "the last copy");
+        eventually().until(() -> nodes.replica(1, orders).orElseThrow().getHighWatermark() == 2);
+        long lostTerm = nodes.replica(1, orders).orElseThrow().getLeaderEpoch();
+        nodes.close();
+        nodes.files(2).restoreSnapshot();
+        nodes.launch(3);
+        nodes.startNode(2);
+        while (nodes.replica(nodes.leaderOf(orders), orders).orElseThrow().getLeaderEpoch() <= lostTerm) {
+            int leader = nodes.leaderOf(orders);
+            nodes.stop(leader);
+            nodes.startNode(leader);
+        }
+        produce();
+        leaveTheDisks();
+
+        nodes.launch(1);
+
+        eventually().ignoreExceptions().untilAsserted(() -> {
+            nodes.supervise();
+            assertThat(nodes.status(1).getNoticesList())
+                    .extracting(Notice::getCode)
+                    .contains(ErrorCode.REPLICA_DIVERGED.id());
+        });
+    }
+
+    @Test
+    void aManifestThatARollbackHasLeftIsReported() throws Exception {
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+
+        Files.createFile(objects().get(0).resolveSibling("manifest-%010d-%010d-%016x".formatted(99, 0, 1)));
+
+        awaitNotice(1, "manifest-0000000099");
+    }
+
+    @Test
+    void aNodeWithAnotherBucketUploadsNothingAndGivesWay() throws Exception {
+        start(3, TIERED);
+        Path wrong = Files.createDirectory(folder.resolve("wrong"));
+        nodes.stop(1);
+        nodes.launch(1, Map.of("remote.url", "file://" + wrong)).ready().get();
+        nodes.move("orders", 0, List.of(1, 2, 3));
+
+        produce();
+        awaitNotice(1, "the other nodes do not use");
+        eventually().until(() -> uploadedEnd() == 1);
+
+        assertThat(wrong.resolve("topics")).doesNotExist();
+        assertThat(segments(1).first()).isZero();
+    }
+
+    @Test
+    void aRetryThatCannotBeDownloadedHoldsUpNoOtherJob() throws Exception {
+        start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));
+        try (Admin admin = Admin.create(kafka(Map.of()))) {
+            var earliest =
+                    new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
+            admin.incrementalAlterConfigs(
+                            Map.of(new ConfigResource(ConfigResource.Type.GROUP, "jobs"), List.of(earliest)))
+                    .all()
+                    .get();
+        }
+        produce();
+        try (var worker = new KafkaShareConsumer<>(
+                kafka(Map.of("group.id", "jobs", "share.acknowledgement.mode", "explicit")),
+                new StringDeserializer(),
+                new StringDeserializer())) {
+            worker.subscribe(List.of("orders"));
+            ConsumerRecord<String, String> old = nextJob(worker);
+            nodes.setConfig("orders", "local.retention.ms", "0");
+            leaveTheDisks();
+            Files.move(bucket(), folder.resolve("away"));
+            worker.acknowledge(old, AcknowledgeType.RELEASE);
+            worker.commitSync();
+            produce();
+
+            for (long next = 1; next < acknowledged.size(); next++) {
+                ConsumerRecord<String, String> job = nextJob(worker);
+                assertThat(job.offset()).isEqualTo(next);
+                worker.acknowledge(job);
+            }
+            Files.move(folder.resolve("away"), bucket());
+            ConsumerRecord<String, String> retried = nextJob(worker);
+            assertThat(retried.offset()).isZero();
+            assertThat(retried.deliveryCount()).contains((short) 2);
+        }
+    }
+
+    private final Deque<ConsumerRecord<String, String>> jobs = new ArrayDeque<>();
+
+    private ConsumerRecord<String, String> nextJob(KafkaShareConsumer<String, String> worker) {
+        eventually().pollInSameThread().until(() -> {
+            if (jobs.isEmpty()) {
+                worker.poll(Duration.ofMillis(100)).forEach(jobs::add);
+            }
+            return !jobs.isEmpty();
+        });
+        return jobs.remove();
+    }
+
+    @Test
+    void aMirrorIsCutInsideARemoteSegment() throws Exception {
+        Map<String, String> configs = new HashMap<>(TIERED);
+        configs.put("mirror.source", "site/id");
+        start(3, configs);
+        copy(0, "a", "b", "c");
+        eventually().until(() -> uploadedEnd() == 3);
+        copy(3, "d");
+        eventually()
+                .until(() -> nodes.runningIds().stream()
+                        .allMatch(node -> segments(node).first() == 3));
+
+        var cut = TruncateCopyRequest.newBuilder()
+                .setPartition(orders)
+                .setSource("site/id")
+                .setOffset(2)
+                .setEndOffset(4)
+                .build();
+        eventually()
+                .until(() -> !nodes.client(nodes.leaderOf(orders))
+                        .broker()
+                        .truncateCopy(cut)
+                        .hasError());
+        copy(2, "x", "y");
+        nodes.restartAll();
+
+        assertThat(readAll()).containsExactly("0=a", "1=b", "2=x", "3=y");
+    }
+
+    private void copy(long offset, String... values) {
+        var request = AppendCopiesRequest.newBuilder().setPartition(orders).setSource("site/id");
+        for (int i = 0; i < values.length; i++) {
+            request.addBatches(ByteString.copyFrom(
+                    RecordBatch.of(TestClient.batch(0, 0, values[i]).putLong(0, offset + i))
+                            .asCopy()
+                            .buffer()));
+        }
+        eventually()
+                .until(() -> !nodes.client(nodes.leaderOf(orders))
+                        .broker()
+                        .appendCopies(request.build())
+                        .hasError());
+    }
+
+    @Test
+    void endingTieringNeedsConsentAndDeletesWhatIsOnlyInTheBucket() throws Exception {
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+
+        assertThatThrownBy(() -> nodes.setConfig("orders", "remote.storage.enable", "false"))
+                .hasMessageContaining("remote.log.delete.on.disable");
+        nodes.setConfig("orders", "remote.log.delete.on.disable", "true");
+        nodes.setConfig("orders", "remote.storage.enable", "false");
+
+        eventually().until(() -> nodes.replica(1, orders).orElseThrow().getLogStartOffset() == 1);
+        assertThat(TestClient.read(fetch(1).getBatches())).containsExactly(acknowledged.get(1));
+    }
+
+    @Test
+    void aTopicThatWasTieredIsCompacted() throws Exception {
+        start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));
+        try (var producer = new KafkaProducer<>(kafka(Map.of()), new StringSerializer(), new StringSerializer())) {
+            producer.send(new ProducerRecord<>("orders", "key", "old"));
+            producer.send(new ProducerRecord<>("orders", "key", "new"));
+        }
+        eventually().until(() -> uploadedEnd() == 2);
+
+        nodes.setConfig("orders", "remote.log.delete.on.disable", "true");
+        nodes.setConfig("orders", "remote.storage.enable", "false");
+        nodes.setConfig("orders", "cleanup.policy", "compact");
+
+        eventually().untilAsserted(() -> assertThat(readAll()).containsExactly("1=new"));
+    }
+
+    private void produce() {
+        String value = "value " + acknowledged.size();
+        acknowledged.add(nodes.append(orders, value) + "=" + value);
+    }
+
+    /** Waits until all records so far are only in the bucket. It writes one more, because the last batch stays. */
+    private void leaveTheDisks() {
+        long end = nodes.endOffset(orders);
+        eventually()
+                .until(() -> uploadedEnd() == end
+                        && nodes.runningIds().stream()
+                                .allMatch(node -> segments(node).last() == end));
+        produce();
+        eventually()
+                .until(() -> nodes.runningIds().stream()
+                        .allMatch(node -> segments(node).first() == end));
+    }
+
+    /** The base offsets of a node's segment files. */
+    private NavigableSet<Long> segments(int nodeId) {
+        String[] names = nodes.files(nodeId)
+                .root()
+                .resolve("partitions/" + NodeFiles.groupOf(orders))
+                .toFile()
+                .list();
+        return Stream.of(Objects.requireNonNull(names))
+                .filter(name -> name.endsWith(".log"))
+                .map(name -> Long.valueOf(name.replace(".log", "")))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private List<Path> objects() throws IOException {
+        return new DirectoryStore(bucket())
+                .list("topics/" + ByteStrings.uuid(orders.getTopicId())).keySet().stream()
+                        .filter(key -> key.endsWith(".log"))
+                        .map(bucket()::resolve)
+                        .toList();
+    }
+
+    private long uploadedEnd() throws Exception {
+        try (Admin admin = Admin.create(kafka(Map.of()))) {
+            return offset(admin, OffsetSpec.latestTiered()) + 1;
+        }
+    }
+
+    private FetchedPartition fetch(long offset) {
+        return nodes.client(nodes.leaderOf(orders)).fetch(orders, offset, 0);
+    }
+
+    /** Reads with the SDK's protocol. No fetch waits for records, and none may come back empty before the end. */
+    private List<String> readAll() {
+        List<String> records = new ArrayList<>();
+        long end = nodes.endOffset(orders);
+        for (long next = 0; next < end; ) {
+            long from = next;
+            ByteString batches = eventually()
+                    .until(() -> fetch(from), response -> !response.hasError())
+                    .getBatches();
+            records.addAll(TestClient.read(batches));
+            for (RecordBatch batch : RecordBatches.in(batches.asReadOnlyByteBuffer())) {
+                next = batch.nextOffset();
+            }
+        }
+        return records;
+    }
+
+    private List<String> consume(String isolation, int count) {
+        List<String> values = new ArrayList<>();
+        try (var consumer = new KafkaConsumer<>(
+                kafka(Map.of("isolation.level", isolation, "auto.offset.reset", "none")),
+                new StringDeserializer(),
+                new StringDeserializer())) {
+            consumer.assign(List.of(ORDERS));
+            consumer.seek(ORDERS, 0);
+            eventually().pollInSameThread().until(() -> {
+                consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
+                return values.size() > count;
+            });
+        }
+        return values.subList(0, count);
+    }
+
+    private void trim(long before) throws Exception {
+        try (Admin admin = Admin.create(kafka(Map.of()))) {
+            admin.deleteRecords(Map.of(ORDERS, RecordsToDelete.beforeOffset(before)))
+                    .all()
+                    .get();
+        }
+    }
+
+    private static long offset(Admin admin, OffsetSpec position) throws Exception {
+        return admin.listOffsets(Map.of(ORDERS, position))
+                .partitionResult(ORDERS)
+                .get()
+                .offset();
+    }
+
+    private Map<String, Object> kafka(Map<String, Object> own) {
+        Map<String, Object> all = new HashMap<>(own);
+        all.put(
+                "bootstrap.servers",
+                nodes.node(Collections.min(nodes.runningIds()))
+                        .kafkaAddress()
+                        .orElseThrow()
+                        .toString());
+        return all;
+    }
+
+    private void awaitNotice(int nodeId, String text) {
+        eventually()
+                .untilAsserted(() -> assertThat(nodes.status(nodeId).getNoticesList())
+                        .extracting((Notice notice) -> notice.getMessage() + "; " + notice.getHint())
+                        .anyMatch(notice -> notice.contains(text)));
+    }
+}

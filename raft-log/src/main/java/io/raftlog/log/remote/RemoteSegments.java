@@ -1,0 +1,158 @@
+package io.raftlog.log.remote;
+
+import io.raftlog.partition.v1.RemoteChange;
+import io.raftlog.partition.v1.StoredRemoteSegments;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * What a partition has in the bucket. This is replicated state, so its methods are pure.
+ *
+ * <p>Immutable.
+ *
+ * @param segments in offset order, without gaps. The first one contains the log start offset
+ * @param ownedEnds by generation, the highest offset that this history has uploaded. An object that reaches further belongs to records that
+ *     a recovery or a rollback has given up. It may be their last copy, so it is not deleted
+ * @param startLost whether the log begins at its first local segment only because the checkpoint was lost. The bucket may have older records
+ */
+public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ownedEnds, boolean startLost) {
+    public static final RemoteSegments NONE = new RemoteSegments(List.of(), Map.of(), false);
+    public static final RemoteSegments LOST = new RemoteSegments(List.of(), Map.of(), true);
+
+    /** With this many segments, a change still fits into a command. */
+    private static final int MAX_RESTORED_SEGMENTS = 1_000;
+
+    public RemoteSegments {
+        segments = List.copyOf(segments);
+        ownedEnds = Map.copyOf(ownedEnds);
+        for (int i = 1; i < segments.size(); i++) {
+            if (segments.get(i).baseOffset() != segments.get(i - 1).endOffset()) {
+                throw new IllegalArgumentException(segments.get(i) + " does not continue " + segments.get(i - 1));
+            }
+        }
+    }
+
+    public static RemoteSegments of(StoredRemoteSegments stored) {
+        Map<Integer, Long> owned = new HashMap<>();
+        stored.getOwnedEndsList().forEach(end -> owned.put(end.getGeneration(), end.getOffset()));
+        return new RemoteSegments(
+                stored.getSegmentsList().stream().map(RemoteSegment::of).toList(), owned, stored.getStartLost());
+    }
+
+    public StoredRemoteSegments toProto() {
+        var stored = StoredRemoteSegments.newBuilder().setStartLost(startLost);
+        segments.forEach(segment -> stored.addSegments(segment.toProto()));
+        new TreeMap<>(ownedEnds)
+                .forEach((generation, offset) ->
+                        stored.addOwnedEndsBuilder().setGeneration(generation).setOffset(offset));
+        return stored.build();
+    }
+
+    /** Whether the partition has ever uploaded a segment. */
+    public boolean hasUploaded() {
+        return !ownedEnds.isEmpty();
+    }
+
+    /** The offset after the last segment; 0 if there is none. */
+    public long endOffset() {
+        return segments.isEmpty() ? 0 : segments.get(segments.size() - 1).endOffset();
+    }
+
+    public long sizeBytes() {
+        return segments.stream().mapToLong(RemoteSegment::sizeBytes).sum();
+    }
+
+    /** The segments with offsets from {@code from}, inclusive, to {@code to}, exclusive. */
+    public List<RemoteSegment> within(long from, long to) {
+        return from >= to
+                ? List.of()
+                : segments.subList(
+                        count(segment -> segment.endOffset() <= from), count(segment -> segment.baseOffset() < to));
+    }
+
+    public Optional<RemoteSegment> segmentOf(long offset) {
+        return within(offset, offset + 1).stream().findFirst();
+    }
+
+    /** The number of segments that match a test, which must hold for a prefix of them. */
+    private int count(Predicate<RemoteSegment> test) {
+        int low = 0;
+        for (int high = segments.size(); low < high; ) {
+            int middle = (low + high) >>> 1;
+            if (test.test(segments.get(middle))) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low;
+    }
+
+    /** Appends an upload if it continues the list. Retention or a trim may have overtaken it. */
+    public RemoteSegments plus(RemoteSegment added, long logStartOffset) {
+        if (segments.isEmpty() ? added.baseOffset() > logStartOffset : added.baseOffset() != endOffset()) {
+            return this;
+        }
+        Map<Integer, Long> owned = new HashMap<>(ownedEnds);
+        owned.merge(added.generation(), added.objectEndOffset(), Math::max);
+        List<RemoteSegment> all = new ArrayList<>(segments);
+        if (added.endOffset() > logStartOffset) {
+            all.add(added);
+        }
+        return new RemoteSegments(all, owned, startLost);
+    }
+
+    /** The list after the log start has advanced. That deletes any older records too, so the start is no longer lost. */
+    public RemoteSegments from(long logStartOffset) {
+        return new RemoteSegments(within(logStartOffset, Long.MAX_VALUE), ownedEnds, false);
+    }
+
+    /** The list of a log that is cut to these offsets. */
+    public RemoteSegments cutTo(long logStartOffset, long endOffset) {
+        return new RemoteSegments(
+                within(logStartOffset, endOffset).stream()
+                        .map(segment -> segment.below(endOffset))
+                        .toList(),
+                ownedEnds,
+                false);
+    }
+
+    /**
+     * Returns the next change for a partition that has lost its start, if this is the list that it had.
+     *
+     * @param listedStart the log start offset that belongs to this list
+     * @param lostStart the partition's log start offset now
+     */
+    public RemoteChange.Restored toRestore(long listedStart, long lostStart) {
+        List<RemoteSegment> older = endOffset() < lostStart
+                ? List.of()
+                : cutTo(listedStart, lostStart).segments();
+        List<RemoteSegment> last = older.subList(Math.max(0, older.size() - MAX_RESTORED_SEGMENTS), older.size());
+        Map<Integer, Long> owned = new HashMap<>();
+        last.forEach(segment -> owned.merge(segment.generation(), segment.objectEndOffset(), Math::max));
+        return RemoteChange.Restored.newBuilder()
+                .setOlder(new RemoteSegments(last, owned, last.size() < older.size()).toProto())
+                .setLogStartOffset(
+                        last.isEmpty()
+                                ? lostStart
+                                : Math.max(listedStart, last.get(0).baseOffset()))
+                .build();
+    }
+
+    /** Prepends the segments of a {@link #toRestore} change. Empty if it no longer fits. */
+    public Optional<RemoteSegments> after(RemoteSegments older, long logStartOffset) {
+        if (!startLost || (!older.segments.isEmpty() && older.endOffset() != logStartOffset)) {
+            return Optional.empty();
+        }
+        Map<Integer, Long> owned = new HashMap<>(ownedEnds);
+        older.ownedEnds.forEach((generation, offset) -> owned.merge(generation, offset, Math::max));
+        return Optional.of(new RemoteSegments(
+                Stream.concat(older.segments.stream(), segments.stream()).toList(), owned, older.startLost));
+    }
+}

@@ -1,0 +1,290 @@
+package io.raftlog.tools.backup;
+
+import com.google.common.collect.Maps;
+import io.raftlog.common.DaemonThreads;
+import io.raftlog.log.remote.Bucket;
+import io.raftlog.log.remote.Catalog;
+import io.raftlog.log.remote.Claims;
+import io.raftlog.log.remote.RemoteCache;
+import io.raftlog.log.remote.RemoteLog;
+import io.raftlog.log.remote.RemoteSegment;
+import io.raftlog.log.remote.RemoteSegments;
+import io.raftlog.metadata.RecoveryPlan;
+import io.raftlog.model.PartitionId;
+import io.raftlog.objectstore.ObjectStore;
+import io.raftlog.partition.v1.RemoteManifest;
+import io.raftlog.partition.v1.TieredTopic;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.tools.admin.Units;
+import io.raftlog.tools.admin.output.CommandFailure;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What tiered topics have in their bucket, as a backup that {@link Restore} takes. It needs neither their cluster nor its metadata.
+ *
+ * <p>Confined to one thread.
+ */
+public final class TieredHistory implements AutoCloseable {
+    private static final Duration CLAIM_LIFETIME = Duration.ofHours(6);
+    private static final Duration CLAIM_INTERVAL = Duration.ofHours(1);
+
+    /**
+     * Which histories are restored.
+     *
+     * @param names empty for all topics
+     * @param ids choose among the topics that have had the same name
+     * @param generation ignores what was written after later recoveries from a lost majority
+     */
+    public record Selection(Set<String> names, Set<UUID> ids, int generation) {}
+
+    private final ObjectStore store;
+    private final Bucket bucket;
+    private final Map<PartitionId, SegmentObjects> partitions = new HashMap<>();
+    private final ScheduledExecutorService claims =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("claims"));
+
+    /** Closing this object closes the store. */
+    public TieredHistory(ObjectStore store) {
+        this.store = store;
+        this.bucket = new Bucket(() -> store, new RemoteCache(0));
+    }
+
+    /**
+     * Reads the lists of segments, and no records.
+     *
+     * @param notes gets what the operator should know about the choice
+     */
+    public StoredBackup load(Selection selection, Consumer<String> notes) throws IOException {
+        List<Catalog.Entry> catalog = Catalog.list(store);
+        if (catalog.isEmpty()) {
+            throw CommandFailure.failed(
+                    "there is no tiered topic in " + store.urlOf(""), "name the remote.url of the nodes");
+        }
+        Map<String, List<Catalog.Entry>> byName =
+                catalog.stream().collect(Collectors.groupingBy(Catalog.Entry::name, TreeMap::new, Collectors.toList()));
+        List<Manifest.Topic> topics = new ArrayList<>();
+        for (String name : selection.names().isEmpty() ? byName.keySet() : new TreeSet<>(selection.names())) {
+            if (!byName.containsKey(name)) {
+                throw CommandFailure.of(
+                        ErrorCode.UNKNOWN_TOPIC,
+                        store.urlOf("") + " has no topic " + name,
+                        "it has: " + String.join(", ", byName.keySet()));
+            }
+            topics.add(choose(byName.get(name), selection, notes));
+        }
+        // The time is part of the restore's identity, so it must be the same when the restore is continued.
+        Instant newest = Instant.ofEpochMilli(topics.stream()
+                .flatMap(Manifest.Topic::files)
+                .mapToLong(RecordFile::newest)
+                .max()
+                .orElse(0));
+        return new StoredBackup(
+                store.urlOf(""),
+                new Manifest(
+                        Manifest.FORMAT, "tiered", newest, topics, List.of(), Map.of(), Optional.empty(), Set.of()),
+                (topic, partition) -> Objects.requireNonNull(partitions.get(new PartitionId(topic.id(), partition))));
+    }
+
+    private Manifest.Topic choose(List<Catalog.Entry> namesakes, Selection selection, Consumer<String> notes)
+            throws IOException {
+        List<Catalog.Entry> chosen = namesakes.stream()
+                .filter(each -> namesakes.size() == 1 || selection.ids().contains(each.topicId()))
+                .toList();
+        if (chosen.size() == 1) {
+            return load(chosen.get(0), selection.generation(), notes);
+        }
+        List<String> choices = new ArrayList<>();
+        for (Catalog.Entry each : namesakes) {
+            Manifest.Topic topic = load(each, selection.generation(), note -> {});
+            choices.add("--topic-id " + each.topicId() + "   " + Units.bytes(topic.bytes()) + ", until "
+                    + Instant.ofEpochMilli(
+                            topic.files().mapToLong(RecordFile::newest).max().orElse(0)));
+        }
+        throw CommandFailure.usage(
+                "several topics have had the name " + namesakes.get(0).name() + "; choose one",
+                choices.toArray(String[]::new));
+    }
+
+    private Manifest.Topic load(Catalog.Entry entry, int generation, Consumer<String> notes) throws IOException {
+        Map<Integer, Manifest.Partition> found = new TreeMap<>();
+        TieredTopic newest = TieredTopic.getDefaultInstance();
+        Instant written = Instant.MIN;
+        NavigableSet<Integer> generations = new TreeSet<>();
+        for (int number : Catalog.partitionsOf(store, entry)) {
+            var id = new PartitionId(entry.topicId(), number);
+            var log = new RemoteLog(bucket, id);
+            List<RemoteLog.ManifestObject> manifests =
+                    log.list(RemoteSegments.NONE).manifests();
+            manifests.stream()
+                    .skip(1)
+                    .map(each -> RecoveryPlan.recoveriesBefore(each.term()))
+                    .filter(earlier -> earlier
+                            < Math.min(
+                                    generation,
+                                    RecoveryPlan.recoveriesBefore(
+                                            manifests.get(0).term())))
+                    .forEach(generations::add);
+            Optional<RemoteLog.ManifestObject> object = manifests.stream()
+                    .filter(each -> RecoveryPlan.recoveriesBefore(each.term()) <= generation)
+                    .findFirst();
+            if (object.isPresent()) {
+                RemoteManifest manifest = log.read(object.get());
+                var objects = new SegmentObjects(log, RemoteSegments.of(manifest.getSegments()));
+                partitions.put(id, objects);
+                found.put(number, objects.describe(number, manifest.getLogStartOffset()));
+                if (object.get().written().isAfter(written)) {
+                    written = object.get().written();
+                    newest = manifest.getTopic();
+                }
+            }
+        }
+        if (found.isEmpty()) {
+            throw CommandFailure.failed(
+                    "the bucket has no list of the segments of " + entry.name() + " with id " + entry.topicId(),
+                    "it was never written, or is being deleted");
+        }
+        generations.forEach(earlier -> notes.accept(entry.name()
+                + " was recovered from a lost majority. For its records from before that:  --generation " + earlier));
+        for (int number = 0; number < Math.max(newest.getPartitions(), Collections.max(found.keySet()) + 1); number++) {
+            var id = new PartitionId(entry.topicId(), number);
+            partitions.putIfAbsent(id, new SegmentObjects(new RemoteLog(bucket, id), RemoteSegments.NONE));
+            found.putIfAbsent(number, new Manifest.Partition(number, 0, 0, List.of(), List.of()));
+        }
+        return new Manifest.Topic(
+                entry.name(),
+                entry.topicId(),
+                newest.getReplicationFactor(),
+                false,
+                newest.getConfigsMap(),
+                List.copyOf(found.values()));
+    }
+
+    /** Keeps the cluster from deleting the loaded partitions' objects until some hours after this object is closed. */
+    public void claim(Consumer<String> warnings) {
+        UUID claimant = UUID.randomUUID();
+        Map<PartitionId, Long> starts = Map.copyOf(Maps.transformValues(partitions, any -> 0L));
+        Runnable write = () -> {
+            try {
+                Claims.write(store, claimant, CLAIM_LIFETIME, starts);
+            } catch (IOException e) {
+                warnings.accept("a cluster may delete objects during the restore, because they cannot be claimed: "
+                        + e.getMessage());
+            }
+        };
+        write.run();
+        claims.scheduleWithFixedDelay(write, CLAIM_INTERVAL.toSeconds(), CLAIM_INTERVAL.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    @Override
+    public void close() {
+        claims.shutdownNow();
+        bucket.cache().close();
+        store.close();
+    }
+
+    /** The segments of one partition, as the files of a backup. */
+    private static final class SegmentObjects implements PartitionFiles {
+        private final RemoteLog log;
+        private final RemoteSegments segments;
+
+        SegmentObjects(RemoteLog log, RemoteSegments segments) throws IOException {
+            this.log = log;
+            this.segments = segments;
+            if (!segments.segments().isEmpty()) {
+                log.list(segments);
+            }
+        }
+
+        /** The number of records is that of the offsets, which includes markers and aborted records. */
+        Manifest.Partition describe(int number, long logStartOffset) {
+            return new Manifest.Partition(
+                    number,
+                    logStartOffset,
+                    Math.max(logStartOffset, segments.endOffset()),
+                    segments.segments().stream()
+                            .map(each -> new RecordFile(
+                                    each.baseOffset(),
+                                    each.endOffset(),
+                                    each.endOffset() - Math.max(logStartOffset, each.baseOffset()),
+                                    each.sizeBytes(),
+                                    each.maxTimestamp(),
+                                    0,
+                                    Optional.empty()))
+                            .toList(),
+                    List.of());
+        }
+
+        private RemoteSegment segmentOf(RecordFile file) {
+            return segments.segmentOf(file.first()).orElseThrow();
+        }
+
+        @Override
+        public String locationOf(RecordFile file) {
+            try {
+                return log.urlOf(segmentOf(file));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        @Override
+        public OptionalLong bytesOf(RecordFile file) {
+            return log.isMissing(segmentOf(file)) ? OptionalLong.empty() : OptionalLong.of(file.bytes());
+        }
+
+        @Override
+        public InputStream open(RecordFile file, long position) throws IOException {
+            throw new IOException(locationOf(file) + " has aborted records too, so it is read only through its index");
+        }
+
+        @Override
+        public BatchReader reader(RecordFile file) {
+            return new BatchReader() {
+                private RemoteLog.@Nullable Scan scan;
+
+                @Override
+                public boolean isAtEnd() {
+                    return scan != null && scan.isAtEnd();
+                }
+
+                @Override
+                public List<RecordBatch> read(int maxBytes) throws IOException {
+                    RemoteLog.Scan open = scan == null ? log.new Scan(segmentOf(file), file.first()) : scan;
+                    scan = open;
+                    return open.next();
+                }
+
+                @Override
+                public void close() throws IOException {
+                    if (scan != null) {
+                        scan.close();
+                    }
+                }
+            };
+        }
+    }
+}
