@@ -34,10 +34,16 @@ class ClusterSearchTest {
         assertNoFinding(
                 seeds.isEmpty()
                         ? LongStream.iterate(first, seed -> System.nanoTime() - end < 0, seed -> seed + 1)
-                                .mapToObj(Histories::of)
-                        : Stream.of(seeds.split(",", -1)).map(Long::valueOf).map(Histories::of),
+                                .mapToObj(ClusterSearchTest::history)
+                        : Stream.of(seeds.split(",", -1)).map(Long::valueOf).map(ClusterSearchTest::history),
                 Integer.getInteger(
                         "raftlog.search.clusters", 3 * Runtime.getRuntime().availableProcessors()));
+    }
+
+    private static History history(long seed) {
+        boolean tiered =
+                Boolean.parseBoolean(System.getProperty("raftlog.search.tiered", String.valueOf(seed % 2 != 0)));
+        return tiered ? Histories.tiered(Histories.of(seed)) : Histories.of(seed);
     }
 
     /** Runs several clusters at a time, because each mostly waits for its timers. */

@@ -1,7 +1,10 @@
 package io.raftlog.broker.search;
 
+import io.raftlog.objectstore.DirectoryStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,7 +17,11 @@ final class Copies {
     record Copy(int nodeId, Path file, boolean durable, int epoch) {
         @Override
         public String toString() {
-            return "node " + nodeId + ": " + file;
+            return (isInBucket() ? "the bucket" : "node " + nodeId) + ": " + file;
+        }
+
+        boolean isInBucket() {
+            return nodeId == BUCKET;
         }
 
         boolean isInJournal() {
@@ -25,6 +32,8 @@ final class Copies {
             return Step.FileKind.SEGMENT.includes(file);
         }
     }
+
+    private static final int BUCKET = 0;
 
     private record Key(long offset, ByteBuffer value) {}
 
@@ -39,6 +48,15 @@ final class Copies {
                             .read(view)
                             .forEach((file, content) -> add(nodeId, file, view == Volume.View.DURABLE, content));
                 }
+            }
+        }
+        // The bucket is read last, because a record is uploaded before it leaves a disk.
+        Path bucket = machines.bucket(Files.exists(machines.bucket(true)));
+        for (String key : new DirectoryStore(bucket).list("topics/").keySet()) {
+            try {
+                add(BUCKET, Path.of(key), true, Files.readAllBytes(bucket.resolve(key)));
+            } catch (NoSuchFileException deleted) {
+                // It is no copy any more.
             }
         }
     }

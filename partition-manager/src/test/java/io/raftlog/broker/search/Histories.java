@@ -1,5 +1,6 @@
 package io.raftlog.broker.search;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -29,6 +30,27 @@ final class Histories {
                 .next(random)
                 .value();
         return random.nextBoolean() ? history : withFinalPowerCut(history);
+    }
+
+    /** The same history with tiering. It has pauses in which records leave the disks, and outages of the bucket. */
+    static History tiered(History history) {
+        var random = new Random(new SplittableRandom(~history.seed()).nextLong());
+        List<Step> steps = new ArrayList<>(
+                List.of(new Step.Write(0, 4, 3_000), new Step.Write(1, 4, 3_000), new Step.Pause(1_500)));
+        for (Step step : history.steps()) {
+            steps.add(step);
+            if (step instanceof Step.Transact || step instanceof Step.Write) {
+                steps.add(new Step.Pause(List.of(0, 700, 2_000).get(random.nextInt(3))));
+            }
+            if (random.nextInt(8) == 0) {
+                steps.add(new Step.SetBucket(random.nextBoolean()));
+            }
+        }
+        History.Setup setup = history.setup();
+        return new History(
+                history.seed(),
+                new History.Setup(setup.nodes(), setup.scrubMs(), Math.min(setup.checkpointMs(), 5_000), true),
+                steps);
     }
 
     /** Most files are read only at a start, and from the device only after a power cut. */

@@ -21,8 +21,13 @@ record History(long seed, Setup setup, List<Step> steps) {
     /**
      * @param scrubMs the scrub's interval; 0 turns it off
      * @param checkpointMs a short one also purges the Raft logs, so that a replica that lags needs a seed
+     * @param tiered whether the topics that are not compacted move their records to a bucket
      */
-    record Setup(int nodes, long scrubMs, int checkpointMs) {
+    record Setup(int nodes, long scrubMs, int checkpointMs, boolean tiered) {
+        Setup(int nodes, long scrubMs, int checkpointMs) {
+            this(nodes, scrubMs, checkpointMs, false);
+        }
+
         int founders() {
             return Math.min(3, nodes);
         }

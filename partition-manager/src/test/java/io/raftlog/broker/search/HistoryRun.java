@@ -99,6 +99,9 @@ final class HistoryRun {
         try (Machines machines = run.machines) {
             run.start(machines.ids());
             run.requireService(timeout);
+            if (history.setup().tiered()) {
+                run.operator.enableTiering();
+            }
             for (Step step : history.steps()) {
                 run.note(step.toString());
                 run.perform(step);
@@ -174,6 +177,8 @@ final class HistoryRun {
             for (int nodeId : machines.ids()) {
                 machines.volume(nodeId).dropCache();
             }
+        } else if (step instanceof Step.SetBucket bucket) {
+            machines.setBucket(bucket.available());
         } else if (step instanceof Step.SetNetwork network) {
             machines.network().set(network.flaky(), network.isolated());
         } else if (step instanceof Step.DamageRecords damage) {
@@ -475,6 +480,7 @@ final class HistoryRun {
     private void endFaults(Duration timeout) throws IOException {
         note("the faults end");
         machines.network().set(false, Set.of());
+        machines.setBucket(true);
         failures.clear();
         start(machines.ids());
         clients.readAll();
@@ -488,6 +494,9 @@ final class HistoryRun {
             requireService(timeout);
         }
         check();
+        if (history.setup().tiered()) {
+            note(ledger.onlyInBucket(new Copies(machines)) + " records are in the bucket and in no replica");
+        }
     }
 
     /** Waits until each partition has accepted a batch, and its leader serves all records. Returns whether they do. */

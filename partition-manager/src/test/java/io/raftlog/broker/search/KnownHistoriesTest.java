@@ -67,6 +67,18 @@ class KnownHistoriesTest {
             new Step.DamageRecords(1, Map.of(1, 1), Step.Moment.RUNNING),
             new Step.DamageFiles(Set.of(1), Step.FileKind.CHECKPOINT, true, Step.Harm.FLIP_BIT, Step.Moment.STOPPED));
 
+    /** Only the manifest in the bucket says that the log begins before its first local segment. */
+    private static final History TIERED_WITHOUT_ANY_CHECKPOINT = new History(
+            -20,
+            new History.Setup(3, DAILY, 300, true),
+            new Step.Write(1, 4, 3_000),
+            new Step.Transact(1, false),
+            new Step.Pause(2_500),
+            new Step.Write(1, 4, 3_000),
+            new Step.Pause(3_500),
+            new Step.Write(1, 1, 20),
+            new Step.DamageFiles(THREE, Step.FileKind.CHECKPOINT, true, Step.Harm.DELETE, Step.Moment.STOPPED));
+
     /** The two empty nodes must not found a new cluster beside the one that has everything. */
     private static final History TWO_WIPED_AND_ONE_QUARANTINED = new History(
             -8,
@@ -113,6 +125,7 @@ class KnownHistoriesTest {
                         DAMAGED_BATCH_AND_LOST_RAFT_LOG,
                         powerCutWithDamaged(-5, Step.FileKind.CHECKPOINT),
                         powerCutWithDamaged(-6, Step.FileKind.SAVED_LOG),
+                        TIERED_WITHOUT_ANY_CHECKPOINT,
                         Histories.of(28),
                         Histories.of(35)),
                 5);

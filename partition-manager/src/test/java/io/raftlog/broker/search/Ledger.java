@@ -130,6 +130,10 @@ final class Ledger {
                 })
                 .toList();
         writeOff(destroyed);
+        // The bucket alone continues no partition. Its records then need a restore into another topic.
+        entries.stream()
+                .filter(entry -> isInBucket(entry, after))
+                .forEach(entry -> entry.mustServe &= !holders(entry, after).isEmpty());
         return destroyed.stream().filter(entry -> entry.offset >= 0).toList();
     }
 
@@ -147,6 +151,23 @@ final class Ledger {
         return left;
     }
 
+    private static boolean isInBucket(Entry entry, Copies copies) {
+        return copies.of(entry.offset, entry.value).stream().anyMatch(Copies.Copy::isInBucket);
+    }
+
+    /** The nodes whose replicas have a record. If it is in the bucket, a replica with a later record has it too. */
+    private Set<Integer> holders(Entry entry, Copies copies) {
+        boolean isRemote = isInBucket(entry, copies);
+        return entries.stream()
+                .filter(other ->
+                        other == entry || (isRemote && other.partition == entry.partition && other.id > entry.id))
+                .flatMap(other -> copies.of(other.offset, other.value).stream()
+                        .filter(copy -> !other.falseEpochs.contains(copy.epoch()) || !isRemote))
+                .filter(Copies.Copy::isInReplica)
+                .map(Copies.Copy::nodeId)
+                .collect(Collectors.toSet());
+    }
+
     private static boolean isUsable(Copies.Copy copy, Set<Copies.Copy> all) {
         return !copy.isInJournal()
                 && all.stream().anyMatch(other -> other.nodeId() == copy.nodeId() && other.durable());
@@ -161,10 +182,7 @@ final class Ledger {
     void mayForget(Copies copies, Predicate<Set<Integer>> remembered) {
         forked = true;
         for (Entry entry : entries) {
-            entry.mustServe &= remembered.test(copies.of(entry.offset, entry.value).stream()
-                            .filter(Copies.Copy::isInReplica)
-                            .map(Copies.Copy::nodeId)
-                            .collect(Collectors.toSet()))
+            entry.mustServe &= remembered.test(holders(entry, copies))
                     && (entry.transaction < 0 || remembered.test(copies.markersOf(entry.transaction)));
         }
     }
@@ -199,6 +217,13 @@ final class Ledger {
             entry.mustServe &= entry.transaction < 0
                     || !copies.markersOf(entry.transaction).isEmpty();
         }
+    }
+
+    long onlyInBucket(Copies copies) {
+        return committed()
+                .filter(entry -> isInBucket(entry, copies)
+                        && copies.of(entry.offset, entry.value).stream().noneMatch(Copies.Copy::isInReplica))
+                .count();
     }
 
     /** Whether the nodes may have different histories, because of {@link #mayForget}. */

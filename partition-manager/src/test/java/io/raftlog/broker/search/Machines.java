@@ -3,6 +3,7 @@ package io.raftlog.broker.search;
 import io.raftlog.common.FileTree;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,6 +51,7 @@ final class Machines implements Closeable {
         this.setup = setup;
         this.listener = listener;
         this.network = new Network(seed);
+        Files.createDirectories(bucket(true));
         for (int nodeId : ids()) {
             replaceVolume(nodeId, Map.of());
         }
@@ -57,6 +59,17 @@ final class Machines implements Closeable {
 
     List<Integer> ids() {
         return IntStream.rangeClosed(1, setup.nodes()).boxed().toList();
+    }
+
+    /** The directory of the bucket. While it is not available, the nodes do not find it. */
+    Path bucket(boolean available) {
+        return folder.resolve(available ? "bucket" : "bucket.away");
+    }
+
+    void setBucket(boolean available) throws IOException {
+        if (Files.exists(bucket(!available))) {
+            Files.move(bucket(!available), bucket(available));
+        }
     }
 
     Network network() {
@@ -105,7 +118,10 @@ final class Machines implements Closeable {
     }
 
     private NodeProcess launch(int nodeId, Volume volume, boolean clone) throws IOException {
-        var process = new NodeProcess(setup.settings(nodeId), volume, network.attach(nodeId, setup.nodes(), clone));
+        Map<String, String> settings = setup.settings(nodeId);
+        settings.put("remote.url", "file://" + bucket(true));
+        settings.put("remote.delete.delay.ms", "2000");
+        var process = new NodeProcess(settings, volume, network.attach(nodeId, setup.nodes(), clone));
         allProcesses.add(process);
         return process;
     }

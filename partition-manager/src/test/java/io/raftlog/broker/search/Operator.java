@@ -2,6 +2,8 @@ package io.raftlog.broker.search;
 
 import com.google.protobuf.TextFormat;
 import io.grpc.MethodDescriptor;
+import io.raftlog.protocol.v1.AlterTopicRequest;
+import io.raftlog.protocol.v1.AlterTopicResponse;
 import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.ChangeNodeResponse;
 import io.raftlog.protocol.v1.ClusterGrpc;
@@ -25,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -69,6 +72,23 @@ final class Operator {
     private String move(MoveReplicasRequest.Builder request) throws IOException {
         return outcome(callReadyNode(ClusterGrpc.getMoveReplicasMethod(), request.build())
                 .map(MoveReplicasResponse::getError));
+    }
+
+    /** Makes the topics that are not compacted keep on the disks only what they must. */
+    void enableTiering() throws IOException {
+        for (int partition = 0; partition < History.COMPACTED; partition++) {
+            var request = AlterTopicRequest.newBuilder()
+                    .setName(History.topicOf(partition))
+                    .putAllSetConfigs(Map.of("remote.storage.enable", "true", "local.retention.ms", "500"))
+                    .build();
+            if (!machines.await(
+                    Duration.ofMinutes(1),
+                    () -> outcome(callReadyNode(ClusterGrpc.getAlterTopicMethod(), request)
+                                    .map(AlterTopicResponse::getError))
+                            .equals(DONE))) {
+                throw new AssertionError("cannot enable tiering");
+            }
+        }
     }
 
     String drain(int nodeId) throws IOException {

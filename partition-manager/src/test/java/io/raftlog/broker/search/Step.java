@@ -39,6 +39,8 @@ sealed interface Step {
 
     record DropCaches() implements Step {}
 
+    record SetBucket(boolean available) implements Step {}
+
     record SetNetwork(boolean flaky, Set<Integer> isolated) implements Step {}
 
     /** Flips a bit in a record of a partition. The map has each node's record, counted modulo those that the node has. */
