@@ -7,6 +7,7 @@ import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RaftlogException;
+import io.raftlog.metadata.TieringConfigs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
@@ -154,13 +155,30 @@ final class ClusterObserver implements ClusterHealth {
         });
     }
 
+    /** Describes the run's tiered topics whose leaders have as much on their disks as in the bucket. */
+    List<String> tieredTopicsOnDisk() throws InterruptedException {
+        List<String> problems = new ArrayList<>();
+        for (WorkloadPlan plan : workload.topics()) {
+            await(client.admin().describeTopic(plan.topic()))
+                    .filter(topic -> TieringConfigs.isTiered(topic.topic().effectiveConfigs()))
+                    .filter(topic -> topic.partitions().stream()
+                            .flatMap(partition -> partition.leaderStatus().stream())
+                            .noneMatch(leader -> leader.remoteBytes() > leader.sizeBytes()))
+                    .ifPresent(topic -> problems.add(
+                            "the tiered topic " + plan.topic() + " has no records that are only in the bucket"));
+        }
+        return problems;
+    }
+
     private ReplicaComparison.Cleanup cleanup(Topic topic) {
         if (topic.configs().getOrDefault("cleanup.policy", "").contains("compact")) {
             return ReplicaComparison.Cleanup.COMPACTION;
         }
         boolean keepsAll =
                 workload.topics().stream().anyMatch(plan -> plan.topic().equals(topic.name()));
-        return keepsAll ? ReplicaComparison.Cleanup.NONE : ReplicaComparison.Cleanup.DELETION;
+        return keepsAll && !TieringConfigs.isTiered(topic.effectiveConfigs())
+                ? ReplicaComparison.Cleanup.NONE
+                : ReplicaComparison.Cleanup.DELETION;
     }
 
     /** Describes the run's unfinished transactions, which block {@code read_committed} consumers. */

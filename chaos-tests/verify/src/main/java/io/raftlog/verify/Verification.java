@@ -246,6 +246,9 @@ public final class Verification {
         testbedStep("restarting all nodes", Testbed::restartAll);
         awaitConvergence("after the restart");
         Map<String, Long> read = new LinkedHashMap<>();
+        if (testbed.isPresent()) {
+            problems.addAll(untieredTopics(testbed.get().cluster()));
+        }
         step("reading all topics", () -> {
             for (WorkloadPlan topic : plan.workload().topics()) {
                 read.put(topic.topic(), finalRead(topic, journal));
@@ -256,6 +259,13 @@ public final class Verification {
             awaitConvergence("after the last operations");
         }
         return read;
+    }
+
+    /** A run with tiering shows nothing about it unless the final read has to download records. */
+    private List<String> untieredTopics(LocalCluster cluster) throws InterruptedException {
+        try (ClusterObserver observer = new ClusterObserver(cluster.clientConfig(), plan.workload())) {
+            return observer.tieredTopicsOnDisk();
+        }
     }
 
     private void awaitConvergence(String when) throws InterruptedException {

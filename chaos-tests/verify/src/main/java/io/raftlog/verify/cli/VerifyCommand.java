@@ -1,7 +1,10 @@
 package io.raftlog.verify.cli;
 
 import io.raftlog.broker.config.FoundingNodes;
+import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.error.RaftlogException;
+import io.raftlog.fault.BucketFaults;
 import io.raftlog.fault.FaultKind;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.Units;
@@ -76,6 +79,10 @@ public final class VerifyCommand extends Subcommand {
     private static final Map<String, String> SHORT_INTERVALS =
             Map.of("retention.check.interval.ms", "1000", "compaction.check.interval.ms", "1000");
 
+    /** A segment is sealed after a few seconds, and leaves the disk as soon as it is uploaded. */
+    private static final Map<String, String> TIERING =
+            Map.of("remote.storage.enable", "true", "local.retention.ms", "0", "segment.ms", "3000");
+
     @Option(
             names = "--duration",
             paramLabel = "DURATION",
@@ -128,6 +135,12 @@ public final class VerifyCommand extends Subcommand {
             description = "Add a queue, which workers of both client libraries share. Some of its jobs are slow,"
                     + " and many fail during outages of their service.")
     boolean queue;
+
+    @Option(
+            names = "--tiered",
+            description =
+                    "Tier all topics, so that most records are only in a bucket, which fails and has damaged objects now and then.")
+    boolean tiered;
 
     @Option(
             names = "--upgrade-from",
@@ -210,6 +223,10 @@ public final class VerifyCommand extends Subcommand {
             throw CommandFailure.usage(
                     "--queue cannot be combined with --secure, --mirror, --upgrade-from or --bootstrap-server");
         }
+        if (tiered && (mirror != null || upgradeFrom != null || global().bootstrapServers != null)) {
+            throw CommandFailure.usage(
+                    "--tiered cannot be combined with --mirror, --upgrade-from or --bootstrap-server");
+        }
         // Turn logging off if Kafka's client is used, because it logs errors during ordinary rebalances.
         boolean withKafka =
                 client == WorkloadClient.KAFKA || (global().bootstrapServers == null && upgradeFrom == null);
@@ -252,7 +269,7 @@ public final class VerifyCommand extends Subcommand {
                 secure,
                 kinds,
                 Optional.ofNullable(upgradeFrom).map(this::resolved),
-                client == WorkloadClient.KAFKA ? SHORT_INTERVALS : Map.of(),
+                client == WorkloadClient.KAFKA || tiered ? SHORT_INTERVALS : Map.of(),
                 runSeed,
                 this::say);
         return factory.verify(testbed -> {
@@ -269,10 +286,22 @@ public final class VerifyCommand extends Subcommand {
             ClientLibrary clients = client == WorkloadClient.KAFKA
                     ? kafka
                     : new RaftlogLibrary(user.clientConfig(), kafka.transactionalSenders(), consumerRacks);
-            return queue
-                    ? Verification.run(testbed, clients, ShareWorkload.besideSdk(cluster), plan, progress())
-                    : Verification.run(testbed, clients, plan, progress());
+            Consumer<String> progress = progress();
+            try (BucketFaults bucket = tiered ? startTiering(cluster, runSeed, progress) : null) {
+                return queue
+                        ? Verification.run(testbed, clients, ShareWorkload.besideSdk(cluster), plan, progress)
+                        : Verification.run(testbed, clients, plan, progress);
+            }
         });
+    }
+
+    private BucketFaults startTiering(LocalCluster cluster, long runSeed, Consumer<String> progress) {
+        try (RaftlogClient admin = RaftlogClient.connect(cluster.clientConfig())) {
+            admin.admin()
+                    .alterTopicDefaults(TIERING, Set.of(), ChangeMode.APPLY)
+                    .join();
+        }
+        return new BucketFaults(cluster.bucket(), runSeed, duration, progress);
     }
 
     /** @param libraries Kafka's jars; empty for a raftlog source */
@@ -410,7 +439,7 @@ public final class VerifyCommand extends Subcommand {
                 + (nodes == null ? "" : " --nodes " + nodes)
                 + (racks == 0 ? "" : " --racks " + racks)
                 + (partitions == null ? "" : " --partitions " + partitions)
-                + (secure ? " --secure" : "") + (queue ? " --queue" : "")
+                + (secure ? " --secure" : "") + (queue ? " --queue" : "") + (tiered ? " --tiered" : "")
                 + (faults == null ? "" : " --faults " + faults)
                 + (client == WorkloadClient.KAFKA ? " --client kafka" : "")
                 + (mirror == null ? "" : (" --mirror " + mirror).stripTrailing())
