@@ -25,10 +25,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import javax.net.ServerSocketFactory;
 import javax.net.ssl.KeyManagerFactory;
@@ -164,6 +165,30 @@ class BucketBackupTest {
     }
 
     @Test
+    void aNodeTiersIntoTheBucketAndAnotherClusterRestoresItsHistory() throws Exception {
+        String lost = "unset RAFTLOG_BOOTSTRAP RAFTLOG_JAVA_OPTS; export RAFTLOG_DATA=lost; ";
+        String read = "raftlog consume events -n 300000 2>/dev/null | cksum";
+        String expected = run("seq 300000 | cksum");
+        try {
+            run(lost + "raftlog local start --nodes 1 --no-console --first-port " + TestPorts.nextCluster()
+                    + " --set remote.url=s3://archive/tiered --set remote.endpoint=$AWS_ENDPOINT_URL;"
+                    + " raftlog topic create events -p 1 -c remote.storage.enable=true -c local.retention.bytes=0 -c segment.bytes=1048576;"
+                    + " seq 600000 | raftlog produce events");
+            await().atMost(DEADLINE)
+                    .until(() -> run(lost + "raftlog topic describe events").matches("(?s).* 0 B waiting.*")
+                            && run("find lost -name 00000000000000000000.log").isEmpty());
+
+            assertThat(run(lost + read)).isEqualTo(expected);
+            assertThat(run("grep -rl -e $AWS_SECRET_ACCESS_KEY lost || true")).isEmpty();
+        } finally {
+            run(lost + "raftlog local destroy --yes");
+        }
+
+        run("raftlog restore --tiered s3://archive/tiered --apply");
+        assertThat(run(read + "; raftlog topic delete events --yes >/dev/null")).isEqualTo(expected);
+    }
+
+    @Test
     void aDamagedObjectIsNamedAndCopiedAgainOnceItIsDeleted() throws Exception {
         write("fragile", 17);
         run("raftlog backup --to s3://archive/damaged -t fragile");
@@ -269,30 +294,11 @@ class BucketBackupTest {
     }
 
     private String shell(String script, boolean succeeds) throws Exception {
-        Path printed = Files.createTempFile(folder, "printed", ".txt");
-        Path raftlog = Files.writeString(folder.resolve("raftlog"), "#!/bin/sh\nexec " + Shell.built() + " \"$@\"\n");
-        assertThat(raftlog.toFile().setExecutable(true)).isTrue();
-        ProcessBuilder builder = new ProcessBuilder("sh", "-ec", "PATH=$PWD:$PATH\n" + script)
-                .directory(folder.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(printed.toFile());
-        var variables = builder.environment();
-        variables.keySet().removeIf(name -> name.startsWith("RAFTLOG_") || name.startsWith("AWS_"));
-        variables.putAll(S3Servers.environment("http://127.0.0.1:" + port));
+        Map<String, String> variables = new HashMap<>(S3Servers.environment("http://127.0.0.1:" + port));
         variables.put("AWS_EC2_METADATA_DISABLED", "true");
-        variables.put("HOME", folder.toString());
         variables.put("RAFTLOG_BOOTSTRAP", cluster.bootstrapServers());
         variables.put("RAFTLOG_JAVA_OPTS", "-Xmx128m -Djava.io.tmpdir=" + folder.resolve("tmp"));
-        Process process = builder.start();
-        try {
-            assertThat(process.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS))
-                    .as(script)
-                    .isTrue();
-        } finally {
-            process.descendants().forEach(ProcessHandle::destroyForcibly);
-        }
-        String output = Files.readString(printed);
-        assertThat(process.exitValue() == 0).as("%s%n%s", script, output).isEqualTo(succeeds);
+        String output = Shell.runInstalled(folder, variables, script, succeeds);
         assertThat(output).doesNotContain(S3Servers.SECRET_KEY, "\tat ");
         return output;
     }

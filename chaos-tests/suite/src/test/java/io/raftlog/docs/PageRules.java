@@ -91,6 +91,7 @@ class PageRules {
         tested.add(OperationsTest.UPGRADE_PAGE);
         tested.add(LostMajorityProcedureTest.PAGE);
         tested.add(DrillTest.PAGE);
+        tested.add(TieringHowToTest.PAGE);
         List<String> withSteps = new ArrayList<>();
         for (Path page : Repository.files(Repository.ROOT.resolve("docs/how-to") + "/", ".md")) {
             if (!matches(STEP, page).isEmpty()) {

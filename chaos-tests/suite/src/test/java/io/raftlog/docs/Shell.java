@@ -1,9 +1,12 @@
 package io.raftlog.docs;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
@@ -40,6 +43,30 @@ public final class Shell {
             printedBytes = Files.size(printed);
         }
         return Files.readString(printed);
+    }
+
+    /** Runs a script in a folder that is also its home, with {@code raftlog} on the path. Returns all that it has printed. */
+    static String runInstalled(Path folder, Map<String, String> variables, String script, boolean succeeds)
+            throws IOException, InterruptedException {
+        Path printed = Files.createTempFile(folder, "printed", ".txt");
+        Path raftlog = Files.writeString(folder.resolve("raftlog"), "#!/bin/sh\nexec " + built() + " \"$@\"\n");
+        assertThat(raftlog.toFile().setExecutable(true)).isTrue();
+        ProcessBuilder builder = new ProcessBuilder("sh", "-ec", "PATH=$PWD:$PATH\n" + script)
+                .directory(folder.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(printed.toFile());
+        builder.environment().keySet().removeIf(name -> name.startsWith("RAFTLOG_") || name.startsWith("AWS_"));
+        builder.environment().put("HOME", folder.toString());
+        builder.environment().putAll(variables);
+        Process process = builder.start();
+        try {
+            assertThat(process.waitFor(3, TimeUnit.MINUTES)).as(script).isTrue();
+        } finally {
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
+        }
+        String output = Files.readString(printed);
+        assertThat(process.exitValue() == 0).as("%s%n%s", script, output).isEqualTo(succeeds);
+        return output;
     }
 
     /** The command that starts the packaged distribution if there is one, else the compiled classes. */

@@ -1,0 +1,85 @@
+package io.raftlog.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftlog.release.PreviousRelease;
+import io.raftlog.tier.Slow;
+import io.raftlog.tier.TestPorts;
+import io.raftlog.tools.cluster.LocalCluster;
+import java.io.File;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the commands of the page on a cluster that 0.9.0 has founded. */
+@Slow("upgrades three nodes")
+class TieringHowToTest {
+    static final String PAGE = "docs/how-to/tiering.md";
+
+    private static final Duration DEADLINE = Duration.ofMinutes(3);
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\n(.*?)^```$");
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    @Test
+    void anUpgradedClusterTiersATopicAndRestoresItAfterItsDeletion() throws Exception {
+        List<String> blocks = BLOCK.matcher(Repository.read(PAGE))
+                .results()
+                .map(block -> block.group(1))
+                .toList();
+        assertThat(blocks).hasSize(3);
+        LocalCluster cluster = LocalCluster.create(
+                folder.resolve(".raftlog/local"), LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()));
+        Optional<Path> previous = Optional.of(PreviousRelease.get().distribution());
+        try {
+            cluster.nodes().forEach(node -> cluster.run(node.id(), previous));
+            cluster.start();
+            cluster.stop();
+            cluster.nodes().forEach(node -> cluster.run(node.id(), Optional.empty()));
+            cluster.start();
+            assertThat(run("! raftlog topic create early -c remote.storage.enable=true"))
+                    .contains("cluster upgrade");
+            run("raftlog cluster upgrade --apply --yes");
+
+            run(blocks.get(0));
+            await().atMost(DEADLINE)
+                    .until(() -> cluster.nodes().stream().allMatch(node -> hasDeletedOffsetZero(node.data())));
+            assertThat(run(blocks.get(1)))
+                    .containsPattern("bucket +[\\d.]+ MiB uploaded")
+                    .endsWith("\n500000\n");
+
+            assertThat(run(blocks.get(2)))
+                    .contains("restored   1 topic", "lacks the records that were not uploaded yet");
+            List<String> restored =
+                    run("raftlog consume history -e 2>/dev/null").lines().toList();
+            assertThat(restored.size()).isGreaterThan(100_000);
+            assertThat(restored.equals(IntStream.rangeClosed(1, restored.size())
+                            .mapToObj(String::valueOf)
+                            .toList()))
+                    .isTrue();
+        } finally {
+            cluster.stop();
+        }
+    }
+
+    private static boolean hasDeletedOffsetZero(Path data) {
+        return Stream.of(Objects.requireNonNull(
+                        data.resolve("partitions").toFile().listFiles()))
+                .noneMatch(partition -> new File(partition, "%020d.log".formatted(0)).exists());
+    }
+
+    private String run(String script) throws Exception {
+        return Shell.runInstalled(folder, Map.of(), script, true);
+    }
+}
