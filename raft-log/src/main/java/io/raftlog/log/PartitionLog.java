@@ -116,6 +116,18 @@ public final class PartitionLog implements Closeable {
                 .map(present -> Math.min(present, recorded));
     }
 
+    /** Forces the segments of a log that is not open, which a killed process may have left in the page cache. */
+    public static void forceFiles(Disk disk, Path directory) throws IOException {
+        for (String name : disk.list(directory)) {
+            if (SegmentFiles.baseOfLog(name).isPresent()) {
+                try (DiskFile file = disk.open(directory.resolve(name))) {
+                    file.force();
+                }
+            }
+        }
+        disk.syncDirectory(directory);
+    }
+
     /** Durably deletes all files of a log that is not open, so that it begins again at an offset. After a crash the call must be repeated. */
     public static void deleteFiles(Disk disk, Path directory, long startOffset) throws IOException {
         for (String name : disk.list(directory)) {

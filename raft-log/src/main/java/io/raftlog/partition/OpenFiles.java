@@ -49,6 +49,21 @@ record OpenFiles(
 
     /** Opens or creates the files, after completing any seed installation or truncation that a crash interrupted. */
     static OpenFiles open(Path directory, LogSettings settings, Disk disk) throws IOException {
+        try {
+            return recover(directory, settings, disk);
+        } catch (CorruptLogException corrupt) {
+            // The replica is quarantined now, and the journal must not remain the only durable copy of its last
+            // records.
+            try {
+                PartitionLog.forceFiles(disk, directory);
+            } catch (IOException e) {
+                corrupt.addSuppressed(e);
+            }
+            throw corrupt;
+        }
+    }
+
+    private static OpenFiles recover(Path directory, LogSettings settings, Disk disk) throws IOException {
         new SeedInstallation(disk, directory).recover();
         disk.createDirectories(directory);
         LogTruncation.complete(disk, directory, settings);

@@ -99,6 +99,15 @@ class KnownHistoriesTest {
             new Step.DamageRecords(0, Map.of(1, 0), Step.Moment.RUNNING),
             new Step.DamageFiles(Set.of(1), Step.FileKind.SAVED_LOG, true, Step.Harm.DELETE, Step.Moment.KILLED));
 
+    /** The replica is quarantined while its last records are in dirty pages, and then the journal that it has kept is damaged too. */
+    private static final History POWER_CUT_IN_QUARANTINE = new History(
+            -11,
+            new History.Setup(1, 0, 30_000),
+            new Step.Write(0, 10, 3_000),
+            new Step.DamageFiles(Set.of(1), Step.FileKind.CHECKPOINT, true, Step.Harm.TRUNCATE, Step.Moment.KILLED),
+            new Step.DamageFiles(Set.of(1), Step.FileKind.JOURNAL, true, Step.Harm.FLIP_BIT, Step.Moment.KILLED),
+            new Step.Stop(Set.of(1), Step.Ending.POWER_CUT, true));
+
     /** The journal has the only durable copy of the last records, and the start cannot replay it. */
     private static History powerCutWithDamaged(long seed, Step.FileKind kind) {
         return new History(
@@ -126,6 +135,7 @@ class KnownHistoriesTest {
                         powerCutWithDamaged(-5, Step.FileKind.CHECKPOINT),
                         powerCutWithDamaged(-6, Step.FileKind.SAVED_LOG),
                         TIERED_WITHOUT_ANY_CHECKPOINT,
+                        POWER_CUT_IN_QUARANTINE,
                         Histories.of(28),
                         Histories.of(35)),
                 5);

@@ -23,6 +23,7 @@ import java.util.UUID;
  * raft/UUID/               a group's Raft log
  * raft/quarantined/UUID/   one that must not be opened, with quarantine.reason
  *   journal/               links to the journal's files, if its records could not be replayed
+ * raft/quarantined/UUID-unreplayed/journal/   the same, if a replay has left records behind a damaged one
  * </pre>
  *
  * <p>Confined to one thread at a time.
@@ -89,8 +90,20 @@ final class QuarantinedGroups {
 
     /** Durably links the journal's files into a group's Raft log, so that they outlive the start. Must precede {@link #add}. */
     void keepJournal(UUID groupId) throws IOException {
-        Path journals = StartGate.journalsIn(raftDirectory);
-        Path kept = StartGate.journalsIn(raftDirectory.resolve(groupId.toString()));
+        link(StartGate.journalsIn(raftDirectory), StartGate.journalsIn(raftDirectory.resolve(groupId.toString())));
+    }
+
+    /**
+     * Durably links journal files to where only {@link #discard} deletes them, and returns that directory. So they outlive a recovery that
+     * continues without some of their records.
+     */
+    Path keepUnreplayed(UUID groupId, Path journals) throws IOException {
+        Path kept = StartGate.journalsIn(quarantineDirectory.resolve(groupId + "-unreplayed"));
+        link(journals, kept);
+        return kept;
+    }
+
+    private void link(Path journals, Path kept) throws IOException {
         disk.createDirectories(kept);
         for (String name : disk.list(journals)) {
             if (!Files.exists(kept.resolve(name))) {

@@ -10,6 +10,7 @@ import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.gate.GateVerdict.Quarantine;
 import io.raftlog.raft.journal.JournalRecovery;
+import io.raftlog.raft.journal.JournalRecovery.Recovered;
 import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.journal.Vote;
 import io.raftlog.raft.journal.VoteFile;
@@ -155,6 +156,7 @@ public final class StartGate implements AutoCloseable {
         Optional<EntryPosition> stopped = Optional.ofNullable(cleanlyStopped.remove(groupId));
         GateVerdict verdict = GateDecision.decide(scan, new LogLowerBounds(marked, restored, stopped, history));
         if (!(verdict instanceof GateVerdict.Open open)) {
+            keepUnreplayed(groupId, scan.recovered(), journalsIn(raftDirectory));
             if (scan.saved().isEmpty()) {
                 keepJournal(groupId);
             } else if (scan.saved()
@@ -216,10 +218,21 @@ public final class StartGate implements AutoCloseable {
         var kept = new JournalRecovery(disk, journalsIn(log));
         kept.read(Map.of(logId, saved.map(SavedLog::sequence).orElse(0L)));
         SavedLog before = saved.orElseGet(() -> kept.beforeLastRecords(logId));
-        SavedLog replayed = kept.recover(before, own, checkpoint.index(), committedIn(marked))
-                .log();
+        Recovered recovered = kept.recover(before, own, checkpoint.index(), committedIn(marked));
+        keepUnreplayed(groupId, recovered, journalsIn(log));
+        SavedLog replayed = recovered.log();
         if (replayed.sequence() > before.sequence()) {
             replayed.write(disk, log);
+        }
+    }
+
+    /** The records after a damaged one cannot be replayed, but may be the last copies of acknowledged batches. */
+    private void keepUnreplayed(UUID groupId, Recovered recovered, Path journals) throws IOException {
+        if (!disk.list(journals).isEmpty()
+                && recovered.intact() < recovered.log().sequence()) {
+            Path kept = quarantineDirectory.keepUnreplayed(groupId, journals);
+            LOG.warn(
+                    "Raft group {}: some records of its journal cannot be replayed, and are kept in {}", groupId, kept);
         }
     }
 
@@ -354,10 +367,8 @@ public final class StartGate implements AutoCloseable {
             disk.syncDirectory(raftDirectory);
         }
         FileTree.delete(deleted);
-        if (quarantined.containsKey(groupId)) {
-            quarantineDirectory.discard(groupId);
-            quarantined.remove(groupId);
-        }
+        quarantineDirectory.discard(groupId);
+        quarantined.remove(groupId);
     }
 
     /** Writes the clean-shutdown file. Must be called only after the Raft logs of these groups were saved and closed. */

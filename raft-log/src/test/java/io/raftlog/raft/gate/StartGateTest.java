@@ -208,6 +208,26 @@ class StartGateTest {
     }
 
     @Test
+    void theRecordsBehindADamagedOneAreKeptUntilTheReplicaIsDiscarded() throws IOException {
+        new SyntheticRaftLog(log(), 0, List.of(3, 3)).journaledAfter(1, StartGate.journalsIn(raft));
+        Path journal = StartGate.journalsIn(raft).resolve("test.0");
+        byte[] damaged = Files.readAllBytes(journal);
+        damaged[1] ^= 1;
+        Files.write(journal, damaged);
+        Path kept = raft.resolve("quarantined/" + GROUP + "-unreplayed/journal/test.0");
+
+        start();
+        assertThat(admit(ReplicaHistory.UNKNOWN)).isEmpty();
+        gate.finishRecovery();
+        start();
+
+        assertThat(kept).hasBinaryContent(damaged);
+        assertThat(gate.quarantined()).containsOnlyKeys(GROUP);
+        gate.discard(GROUP);
+        assertThat(kept).doesNotExist();
+    }
+
+    @Test
     void aNewReplicaIgnoresTheRecordsOfADeletedOne() throws IOException {
         new SyntheticRaftLog(log(), 0, List.of(3)).journaledAfter(0, StartGate.journalsIn(raft));
         gate.discard(GROUP);
