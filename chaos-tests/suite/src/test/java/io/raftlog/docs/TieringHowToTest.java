@@ -7,7 +7,6 @@ import io.raftlog.release.PreviousRelease;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
-import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -54,9 +53,9 @@ class TieringHowToTest {
 
             run(blocks.get(0));
             await().atMost(DEADLINE)
-                    .until(() -> cluster.nodes().stream().allMatch(node -> hasDeletedOffsetZero(node.data())));
+                    .until(() -> cluster.nodes().stream().allMatch(node -> segmentsIn(node.data()) <= 2));
             assertThat(run(blocks.get(1)))
-                    .containsPattern("bucket +[\\d.]+ MiB uploaded")
+                    .containsPattern("bucket +[\\d.]+ MB uploaded")
                     .endsWith("\n500000\n");
 
             assertThat(run(blocks.get(2)))
@@ -73,10 +72,12 @@ class TieringHowToTest {
         }
     }
 
-    private static boolean hasDeletedOffsetZero(Path data) {
+    private static long segmentsIn(Path data) {
         return Stream.of(Objects.requireNonNull(
                         data.resolve("partitions").toFile().listFiles()))
-                .noneMatch(partition -> new File(partition, "%020d.log".formatted(0)).exists());
+                .flatMap(partition -> Stream.of(Objects.requireNonNull(partition.list())))
+                .filter(name -> name.endsWith(".log"))
+                .count();
     }
 
     private String run(String script) throws Exception {
