@@ -105,14 +105,15 @@ abstract class Broker implements AutoCloseable {
         return raftlog(oneNode(directory), SocketFactory.getDefault());
     }
 
-    /** Creates a cluster of one node, without starting it. */
+    /** Creates a cluster of one node, without starting it. Like the Kafka beside it, it has no tiered storage. */
     static LocalCluster oneNode(Path directory) {
         return LocalCluster.create(
                 directory,
                 LocalCluster.Layout.DEFAULT
                         .withNodes(1)
                         .withFirstPort(TestPorts.nextCluster())
-                        .withConfig(Map.of("default.partitions", "1", "group.initial.rebalance.delay.ms", "0")));
+                        .withConfig(Map.of(
+                                "default.partitions", "1", "group.initial.rebalance.delay.ms", "0", "remote.url", "")));
     }
 
     /**
