@@ -101,7 +101,7 @@ final class Mutants {
             new Mutant(
                     "M5-restart",
                     "a replica that starts with a checkpoint does not know the sequences of producers",
-                    List.of(in(PARTITION + "OpenFiles", "open")
+                    List.of(in(PARTITION + "OpenFiles", "recover")
                             .calls(PARTITION + "CheckpointFile", "read")
                             .becomes(PARTITION + "PartitionBugs#readWithoutProducers")),
                     crashes("producers \\["),
