@@ -1,5 +1,7 @@
 package io.raftlog.objectstore;
 
+import java.nio.file.FileSystemException;
+import java.nio.file.FileAlreadyExistsException;
 import com.google.common.io.ByteSource;
 import com.google.common.io.ByteStreams;
 import io.raftlog.log.disk.Disk;
@@ -51,10 +53,17 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public void put(String key, ByteSource content) throws IOException {
-        requireRoot();
-        Path file = root.resolve(key);
+        try {
+            write(root.resolve(key), content);
+        } catch (FileSystemException e) {
+            requireRoot();
+            throw e;
+        }
+    }
+
+    private void write(Path file, ByteSource content) throws IOException {
         Path incoming = root.resolve(INCOMING);
-        disk.createDirectories(incoming);
+        createBelowRoot(incoming);
         if (!hasWritten.getAndSet(true)) {
             deleteUnfinished();
         }
@@ -66,12 +75,27 @@ public final class DirectoryStore implements ObjectStore {
                 out.force(true);
             }
             Path directory = Objects.requireNonNull(file.getParent());
-            disk.createDirectories(directory);
+            createBelowRoot(directory);
             disk.rename(temporary, file);
             disk.syncDirectory(directory);
         } finally {
             disk.delete(temporary);
         }
+    }
+
+    /** Durably creates one level after the other. So it fails if the root is gone, also if that happens meanwhile. */
+    private void createBelowRoot(Path directory) throws IOException {
+        if (directory.equals(root)) {
+            return;
+        }
+        Path parent = Objects.requireNonNull(directory.getParent());
+        createBelowRoot(parent);
+        try {
+            Files.createDirectory(directory);
+        } catch (FileAlreadyExistsException exists) {
+            // Its creator may not have synced the parent yet.
+        }
+        disk.syncDirectory(parent);
     }
 
     private void deleteUnfinished() throws IOException {
