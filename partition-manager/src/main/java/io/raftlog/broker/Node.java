@@ -249,6 +249,7 @@ public final class Node implements AutoCloseable {
                 context.images(),
                 storage.directory(),
                 storage.replicas(),
+                storage.space(),
                 tiering,
                 consensus::busyPartitions,
                 context.clock(),

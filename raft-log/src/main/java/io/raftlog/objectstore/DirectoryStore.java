@@ -1,7 +1,5 @@
 package io.raftlog.objectstore;
 
-import java.nio.file.FileSystemException;
-import java.nio.file.FileAlreadyExistsException;
 import com.google.common.io.ByteSource;
 import com.google.common.io.ByteStreams;
 import io.raftlog.log.disk.Disk;
@@ -11,6 +9,8 @@ import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -101,7 +101,12 @@ class CompactionProperties {
         Scenario(Random random, int segmentBytes, int keySlots) throws IOException {
             this.random = random;
             this.settings = new LogSettings(segmentBytes, 100, new FileCache(1), IndexBudget.unlimited());
-            this.cleaner = new LogCleaner(keySlots * KeyOffsets.BYTES_PER_SLOT, bytes -> true);
+            // The disk has room for none, some or all of the keys that do not fit into the table.
+            this.cleaner = new LogCleaner(
+                    keySlots * KeyOffsets.BYTES_PER_SLOT,
+                    bytes -> true,
+                    Runnable::run,
+                    () -> random.nextInt(-500, 3_000));
             this.log = PartitionLog.open(DIRECTORY, settings, disk);
         }
 

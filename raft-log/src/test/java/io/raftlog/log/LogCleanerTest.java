@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.tuple;
 
+import com.google.common.collect.Lists;
 import io.raftlog.log.KeyedLog.Entry;
 import io.raftlog.log.compaction.CleaningResult;
 import io.raftlog.log.compaction.KeyOffsets;
@@ -27,6 +28,8 @@ import java.nio.file.attribute.FileTime;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -159,7 +162,7 @@ class LogCleanerTest {
     @Test
     void aTombstoneWhoseKeyDidNotFitIntoMemoryStaysUntilItsRecordsAreGone() throws IOException {
         PartitionLog log = open();
-        LogCleaner oneKey = new LogCleaner(2 * KeyOffsets.BYTES_PER_SLOT, bytes -> true);
+        LogCleaner oneKey = new LogCleaner(2 * KeyOffsets.BYTES_PER_SLOT, bytes -> true, Runnable::run, () -> 0);
         put(log, "a", "old");
         log.roll();
         KeyedLog.append(
@@ -177,6 +180,41 @@ class LogCleanerTest {
         assertThat(KeyedLog.stateAfter(KeyedLog.entries(log))).containsOnlyKeys("b", "c");
         assertThat(oneKey.clean(log, 4, 100, 2_000).reachedEnd()).isTrue();
         assertThat(KeyedLog.entries(log)).extracting(Entry::key).containsExactly("b", "c");
+    }
+
+    @Test
+    void theCostGrowsLikeTheLogHoweverManyKeysItHas() throws IOException {
+        double few = bytesMovedPerKey(2_000);
+        double many = bytesMovedPerKey(16_000);
+
+        assertThat(many).isLessThan(1.2 * few);
+    }
+
+    /** Compacts a log in which each key is written twice, with a table for 320 keys. */
+    private double bytesMovedPerKey(int keys) throws IOException {
+        PartitionLog log = logWithTwoValuesOfEach(keys);
+        var moved = new AtomicLong();
+        var counting = new LogCleaner(400 * KeyOffsets.BYTES_PER_SLOT, bytes -> moved.addAndGet(bytes) > 0);
+
+        while (!counting.clean(log, log.endOffset(), 0, 0).reachedEnd()) {
+            assertThat(log.endOffset()).isEqualTo(2L * keys);
+        }
+
+        assertThat(KeyedLog.entries(log)).hasSize(keys).allMatch(entry -> entry.offset() >= keys);
+        return moved.doubleValue() / keys;
+    }
+
+    private PartitionLog logWithTwoValuesOfEach(int keys) throws IOException {
+        PartitionLog log = PartitionLog.open(directory, new LogSettings(20_000, 100), new SimulatedDisk());
+        List<Entry> entries = IntStream.range(0, 2 * keys)
+                .mapToObj(i -> new Entry(0, "key " + (100_000 + i % keys), "value", 1))
+                .toList();
+        for (List<Entry> batch : Lists.partition(entries, 100)) {
+            KeyedLog.append(log, CompressionCodec.NONE, batch);
+        }
+        log.flush();
+        log.roll();
+        return log;
     }
 
     @Test
@@ -282,11 +320,15 @@ class LogCleanerTest {
         log.roll();
         int[] started = {0};
         int[] ended = {0};
-        LogCleaner sharing = new LogCleaner(10_000, bytes -> started[0] == ended[0], task -> {
-            started[0]++;
-            task.run();
-            ended[0]++;
-        });
+        LogCleaner sharing = new LogCleaner(
+                10_000,
+                bytes -> started[0] == ended[0],
+                task -> {
+                    started[0]++;
+                    task.run();
+                    ended[0]++;
+                },
+                () -> 0);
 
         sharing.clean(log, 3, 0, 0);
 
@@ -307,12 +349,16 @@ class LogCleanerTest {
             put(log, "a", "v".repeat(RecordBatch.DEFAULT_MAX_BYTES));
             log.roll();
             int[] tasksBeforeClose = {step};
-            LogCleaner closing = new LogCleaner(10_000, bytes -> true, task -> {
-                task.run();
-                if (tasksBeforeClose[0]-- == 0) {
-                    assertThatCode(log::close).doesNotThrowAnyException();
-                }
-            });
+            LogCleaner closing = new LogCleaner(
+                    10_000,
+                    bytes -> true,
+                    task -> {
+                        task.run();
+                        if (tasksBeforeClose[0]-- == 0) {
+                            assertThatCode(log::close).doesNotThrowAnyException();
+                        }
+                    },
+                    () -> 0);
 
             Throwable failure = catchThrowable(() -> closing.clean(log, 1, 0, 0));
 

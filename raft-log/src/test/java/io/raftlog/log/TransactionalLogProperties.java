@@ -169,7 +169,7 @@ class TransactionalLogProperties {
 
     private static final class Scenario {
         private final Random random;
-        private final LogCleaner cleaner = new LogCleaner(1 << 16, bytes -> true);
+        private final LogCleaner cleaner;
         private SimulatedDisk disk = new SimulatedDisk();
         private final LogSettings settings;
         private PartitionLog log;
@@ -193,6 +193,8 @@ class TransactionalLogProperties {
         Scenario(Random random, LogSettings settings) throws IOException {
             this.random = random;
             this.settings = settings;
+            // The smaller table makes compaction spill its keys.
+            this.cleaner = new LogCleaner(random.nextBoolean() ? 1 << 16 : 100, bytes -> true);
             this.log = PartitionLog.open(DIRECTORY, settings, disk);
         }
 

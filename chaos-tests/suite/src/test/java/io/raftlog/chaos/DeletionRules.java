@@ -94,6 +94,7 @@ class DeletionRules {
                             "LogRecovery.removeLeftovers",
                             "PartitionLog.deleteIndexes",
                             "SegmentIndexes.write",
+                            "SpillFile.<init>",
                             "PartitionLog.keepTornTail",
                             "SeedDownload.checkOrDiscard",
                             "SeedDownload.force",

@@ -46,8 +46,8 @@ public final class LogMaintenance implements AutoCloseable {
     private static final Duration HOLD_BACKOFF = Duration.ofMillis(200);
 
     /**
-     * The memory for the keys of the partition that is being compacted, at 30 bytes per key. A partition with more keys
-     * needs several passes.
+     * The memory for the keys of the partition that is being compacted, at 30 bytes per key. The keys of a partition with more
+     * are spilled to the disk.
      */
     private static final int COMPACTION_MEMORY_BYTES = (int) Math.min(HeapShare.COMPACTION.bytes(), 32 << 20);
     /**
@@ -106,6 +106,7 @@ public final class LogMaintenance implements AutoCloseable {
             LatestMetadata images,
             DataDirectory directory,
             OpenReplicas replicas,
+            DiskSpaceGuard space,
             Tiering tiering,
             Supplier<Set<PartitionId>> busy,
             InstantSource clock,
@@ -121,7 +122,12 @@ public final class LogMaintenance implements AutoCloseable {
                 tasks.create("retention", () -> images.isTrusted() ? retain(images.latest()) : HOLD_BACKOFF);
         CompactionScheduler compactions = new CompactionScheduler(
                 replicas::maintainer,
-                () -> new LogCleaner(COMPACTION_MEMORY_BYTES, new Throttle(settings.compactionBytesPerSecond()), bulk),
+                () -> new LogCleaner(
+                        COMPACTION_MEMORY_BYTES,
+                        new Throttle(settings.compactionBytesPerSecond()),
+                        bulk,
+                        // The other half is left for the rewritten segments and for new records.
+                        () -> (space.free() - space.needed()) / 2),
                 settings.compactionInterval(),
                 clock);
         this.compactionTask =

@@ -38,6 +38,10 @@ final class AbortedWindow {
 
     /** For the first pass, which must pass every batch in order. The answer is provisional until {@link #confirm} returns. */
     boolean seemsToContain(RecordBatch batch) throws IOException {
+        if (batch.nextOffset() <= firstDirtyOffset) {
+            // A compacted record supersedes no other, so its transaction does not matter yet.
+            return false;
+        }
         boolean aborted = !batch.isControl() && isIndexed(batch);
         check.add(batch, aborted);
         return aborted;

@@ -8,7 +8,7 @@ import io.raftlog.log.CompactionProgress;
  * <p>Immutable.
  *
  * @param progress how far the log is compacted now
- * @param reachedEnd whether the run reached the requested end offset; false if the key table filled up first
+ * @param reachedEnd whether the run reached the requested end offset; false if there was no room for all keys
  * @param removedRecords number of records removed
  * @param bytesBefore size of the segments that were read
  * @param bytesAfter size of the segments that replace them

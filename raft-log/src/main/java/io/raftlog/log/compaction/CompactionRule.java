@@ -3,6 +3,7 @@ package io.raftlog.log.compaction;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchFilter;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -20,7 +21,12 @@ import org.jspecify.annotations.Nullable;
  * @param keysEnd the offset at which the first pass stopped reading keys; all records from there on are kept
  * @param deleteHorizonMs the time until which tombstones are kept if this run is the first to read them
  */
-record CompactionRule(KeyOffsets keys, AbortedWindow aborted, long keysEnd, long nowMs, long deleteHorizonMs) {
+record CompactionRule(Superseded superseded, AbortedWindow aborted, long keysEnd, long nowMs, long deleteHorizonMs) {
+    /** The records whose key the first pass has also found at a later offset. */
+    interface Superseded {
+        boolean contains(ByteBuffer key, long offset) throws IOException;
+    }
+
     /**
      * @param producers the producers that have an open transaction with retained records at this point of the log. This
      *     method updates the set for the next batch
@@ -39,12 +45,16 @@ record CompactionRule(KeyOffsets keys, AbortedWindow aborted, long keysEnd, long
     private RecordBatchFilter.Filtered applyTo(RecordBatch batch) throws IOException {
         boolean dropsTombstones = dropsTombstonesOf(batch);
         boolean dropsAll = batch.isControl() ? dropsTombstones : aborted.contains(batch);
-        return RecordBatchFilter.filter(
-                batch,
-                (offset, key, hasValue) ->
-                        !dropsAll && (batch.isControl() || keeps(offset, key, hasValue || !dropsTombstones)),
-                deleteHorizonMs,
-                RecordBatch.MAX_UNCOMPRESSED_BYTES);
+        try {
+            return RecordBatchFilter.filter(
+                    batch,
+                    (offset, key, hasValue) ->
+                            !dropsAll && (batch.isControl() || keeps(offset, key, hasValue || !dropsTombstones)),
+                    deleteHorizonMs,
+                    RecordBatch.MAX_UNCOMPRESSED_BYTES);
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
     }
 
     boolean dropsTombstonesOf(RecordBatch batch) {
@@ -53,6 +63,10 @@ record CompactionRule(KeyOffsets keys, AbortedWindow aborted, long keysEnd, long
     }
 
     private boolean keeps(long offset, @Nullable ByteBuffer key, boolean newestStays) {
-        return key == null || offset >= keysEnd || (newestStays && keys.newest(key) <= offset);
+        try {
+            return key == null || offset >= keysEnd || (newestStays && !superseded.contains(key, offset));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

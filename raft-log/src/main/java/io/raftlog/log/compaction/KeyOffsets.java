@@ -21,12 +21,15 @@ public final class KeyOffsets {
     /** Maximum load factor: above it, finding a free slot takes too long. */
     private static final double MAX_LOAD_FACTOR = 0.8;
 
+    /** The first 128 bits of a key's SHA-256. */
+    record Hash(long high, long low) {}
+
     // Three longs for each slot: two halves of the hash, and offset + 1. The third long is 0 if the slot is free.
     private final long[] table;
     private final int slots;
     private final int capacity;
     private final MessageDigest digest;
-    private final byte[] hash = new byte[HASH_BYTES];
+    private final ByteBuffer hash = ByteBuffer.allocate(HASH_BYTES);
     private byte[] keyBytes = new byte[256];
     private int size;
 
@@ -47,6 +50,10 @@ public final class KeyOffsets {
         return capacity;
     }
 
+    int sizeBytes() {
+        return slots * BYTES_PER_SLOT;
+    }
+
     int size() {
         return size;
     }
@@ -57,41 +64,38 @@ public final class KeyOffsets {
     }
 
     /**
-     * Records the latest offset of a key. Returns false, without storing anything, if the key is new and the table is
+     * Records an offset of a key, unless a later one is known. Returns false, without storing anything, if the key is new and the table is
      * full.
      */
-    boolean put(ByteBuffer key, long offset) {
+    boolean put(Hash key, long offset) {
         int at = slotOf(key);
         if (table[at + 2] == 0) {
             if (size == capacity) {
                 return false;
             }
-            table[at] = high();
-            table[at + 1] = low();
+            table[at] = key.high();
+            table[at + 1] = key.low();
             size++;
         }
-        table[at + 2] = offset + 1;
+        table[at + 2] = Math.max(table[at + 2], offset + 1);
         return true;
     }
 
-    /** The last offset stored for a key; -1 if there is none. */
-    long newest(ByteBuffer key) {
+    /** The latest offset stored for a key; -1 if there is none. */
+    long newest(Hash key) {
         return table[slotOf(key) + 2] - 1;
     }
 
     /** Returns the table index of the key's slot, or of the free slot where the key would be inserted. */
-    private int slotOf(ByteBuffer key) {
-        hash(key);
-        long high = high();
-        long low = low();
-        int slot = (int) (((high >>> 33) * slots) >>> 31);
-        while (table[3 * slot + 2] != 0 && (table[3 * slot] != high || table[3 * slot + 1] != low)) {
+    private int slotOf(Hash key) {
+        int slot = (int) (((key.high() >>> 33) * slots) >>> 31);
+        while (table[3 * slot + 2] != 0 && (table[3 * slot] != key.high() || table[3 * slot + 1] != key.low())) {
             slot = slot + 1 == slots ? 0 : slot + 1;
         }
         return 3 * slot;
     }
 
-    private void hash(ByteBuffer key) {
+    Hash hashOf(ByteBuffer key) {
         int length = key.remaining();
         if (length > keyBytes.length) {
             keyBytes = new byte[Math.max(length, 2 * keyBytes.length)];
@@ -99,17 +103,10 @@ public final class KeyOffsets {
         key.get(key.position(), keyBytes, 0, length);
         digest.update(keyBytes, 0, length);
         try {
-            digest.digest(hash, 0, HASH_BYTES);
+            digest.digest(hash.array(), 0, HASH_BYTES);
         } catch (DigestException e) {
             throw new AssertionError("a hash fits into " + HASH_BYTES + " bytes", e);
         }
-    }
-
-    private long high() {
-        return ByteBuffer.wrap(hash).getLong(0);
-    }
-
-    private long low() {
-        return ByteBuffer.wrap(hash).getLong(Long.BYTES);
+        return new Hash(hash.getLong(0), hash.getLong(Long.BYTES));
     }
 }

@@ -12,15 +12,20 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The first pass of a compaction: reads the newest offset of each key.
+ * The first pass of a compaction: reads the keys of the committed records.
  *
  * <p>Used by one thread at a time.
  */
-record KeyReader(KeyOffsets keys, AbortedWindow aborted, BatchReader batches) {
+record KeyReader(Sink keys, AbortedWindow aborted, BatchReader batches) {
     private static final long ALL = -1;
 
+    interface Sink {
+        /** Returns false, without storing anything, if there is no room. */
+        boolean put(ByteBuffer key, long offset) throws IOException;
+    }
+
     /**
-     * Reads keys from {@code fromOffset} until the key table is full or the segments end. Returns the first offset
+     * Reads keys from {@code fromOffset} until the sink is full or the segments end. Returns the first offset
      * whose key was not stored.
      */
     long read(List<SealedSegment> segments, long fromOffset) throws IOException {

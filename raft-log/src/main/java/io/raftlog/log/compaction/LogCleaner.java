@@ -18,12 +18,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
 
 /**
  * Compacts a log: removes records that are superseded by a later record with the same key, and tombstones whose delete
  * horizon has passed. The remaining records keep their offsets, order and content.
  *
- * <p>A run reads uncompacted keys until the key table is full. It then rewrites the log up to that offset in ascending
+ * <p>A run reads the uncompacted keys into a table. If they do not fit, it uses {@link SpilledKeys}; if the disk has no room
+ * for those either, it reads as many as it can. It then rewrites the log up to that offset in ascending
  * order, merging small segments. The ascending order makes it safe to drop a tombstone, because the earlier records
  * with its key have already been durably removed. Records without a key and undecodable batches are retained.
  *
@@ -47,10 +49,11 @@ public final class LogCleaner {
     private final int windowMarkers;
     private final IoThrottle throttle;
     private final Executor bulk;
+    private final LongSupplier spareBytes;
 
-    /** A cleaner that processes all batches on the calling thread. */
+    /** A cleaner that processes all batches on the calling thread, and spills without a limit. */
     public LogCleaner(int memoryBytes, IoThrottle throttle) {
-        this(memoryBytes, throttle, Runnable::run);
+        this(memoryBytes, throttle, Runnable::run, () -> Long.MAX_VALUE);
     }
 
     /**
@@ -58,12 +61,14 @@ public final class LogCleaner {
      * @param throttle called for each read and write
      * @param bulk the executor that reads and rewrites large batches, because only its threads have the heap budget for
      *     them. The cleaner waits for each result
+     * @param spareBytes the disk space that a run may take for keys that do not fit into the table
      */
-    public LogCleaner(int memoryBytes, IoThrottle throttle, Executor bulk) {
+    public LogCleaner(int memoryBytes, IoThrottle throttle, Executor bulk, LongSupplier spareBytes) {
         this.keys = new KeyOffsets(memoryBytes);
         this.windowMarkers = Math.max(1, memoryBytes / TABLE_BYTES_PER_WINDOW_MARKER);
         this.throttle = throttle;
         this.bulk = bulk;
+        this.spareBytes = spareBytes;
     }
 
     /** Reads the log's compaction progress from disk. */
@@ -73,7 +78,7 @@ public final class LogCleaner {
     }
 
     /**
-     * Compacts the sealed segments below an offset, stopping early if the key table fills up.
+     * Compacts the sealed segments below an offset, stopping early if there is no room for their keys.
      *
      * @param endOffset only segments that end at or below it are changed; at most the last stable offset
      * @param nowMs the current time: tombstones whose delete horizon has passed are dropped, and the retention of newly
@@ -90,13 +95,37 @@ public final class LogCleaner {
         BatchReader batches = new Reader(log);
         long firstDirtyOffset = Math.max(before.firstDirtyOffset(), log.startOffset());
         AbortedWindow aborted = new AbortedWindow(log, firstDirtyOffset, endOffset, windowMarkers);
-        long keysEnd = new KeyReader(keys, aborted, batches).read(segments, firstDirtyOffset);
-        aborted.confirm();
-        SegmentCleaning cleaning = new SegmentCleaning(
-                log,
-                new CompactionRule(keys, aborted, keysEnd, nowMs, saturatedSum(nowMs, deleteRetentionMs)),
-                batches,
-                bytes -> acquire(log, bytes));
+        long keysEnd = new KeyReader((key, offset) -> keys.put(keys.hashOf(key), offset), aborted, batches)
+                .read(segments, firstDirtyOffset);
+        long horizonMs = saturatedSum(nowMs, deleteRetentionMs);
+        long diskBytes = spareBytes.getAsLong();
+        if (!reachesEnd(keysEnd, segments) && diskBytes / SpilledKeys.DISK_BYTES_PER_RECORD > keys.capacity()) {
+            try (var spilled =
+                    new SpilledKeys(log, keys, firstDirtyOffset, endOffset, diskBytes, bytes -> acquire(log, bytes))) {
+                var window = new AbortedWindow(log, firstDirtyOffset, endOffset, windowMarkers);
+                long spilledEnd = new KeyReader(spilled::add, window, batches).read(segments, log.startOffset());
+                if (spilledEnd > keysEnd) {
+                    spilled.join();
+                    return rewrite(
+                            log, segments, before, new CompactionRule(spilled, window, spilledEnd, nowMs, horizonMs));
+                }
+            }
+        }
+        CompactionRule.Superseded inTable = (key, offset) -> keys.newest(keys.hashOf(key)) > offset;
+        return rewrite(log, segments, before, new CompactionRule(inTable, aborted, keysEnd, nowMs, horizonMs));
+    }
+
+    private static boolean reachesEnd(long keysEnd, List<SealedSegment> segments) {
+        return segments.stream().allMatch(segment -> segment.nextOffset() <= keysEnd);
+    }
+
+    /** The second pass. */
+    private CleaningResult rewrite(
+            PartitionLog log, List<SealedSegment> segments, CompactionProgress before, CompactionRule rule)
+            throws IOException {
+        long keysEnd = rule.keysEnd();
+        rule.aborted().confirm();
+        SegmentCleaning cleaning = new SegmentCleaning(log, rule, new Reader(log), bytes -> acquire(log, bytes));
         List<SealedSegment> covered = segments.stream()
                 .filter(segment -> segment.baseOffset() < keysEnd)
                 .toList();
@@ -111,7 +140,7 @@ public final class LogCleaner {
         }
         return new CleaningResult(
                 after,
-                segments.stream().allMatch(segment -> segment.nextOffset() <= keysEnd),
+                reachesEnd(keysEnd, segments),
                 cleaning.removedRecords(),
                 covered.stream().mapToLong(SealedSegment::sizeBytes).sum(),
                 cleaning.bytesAfter());

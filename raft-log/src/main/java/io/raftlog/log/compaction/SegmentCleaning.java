@@ -25,15 +25,15 @@ import java.util.Set;
  * <p>Used by one thread at a time.
  */
 final class SegmentCleaning {
-    /** Limits the write rate of compaction. It is called after each write, with the number of bytes written. */
-    interface WriteThrottle {
+    /** Limits the rate of compaction. It is called with the size of each read or write that the {@link BatchReader} does not count. */
+    interface Throttle {
         void acquire(long bytes) throws CleaningStoppedException;
     }
 
     private final PartitionLog log;
     private final CompactionRule rule;
     private final BatchReader batches;
-    private final WriteThrottle throttle;
+    private final Throttle throttle;
     /** The producers that have an open transaction with retained records at the current cleaning position. */
     private Set<Long> inTransaction = new HashSet<>();
 
@@ -42,7 +42,7 @@ final class SegmentCleaning {
     private long removedTombstonesEnd;
     private long bytesAfter;
 
-    SegmentCleaning(PartitionLog log, CompactionRule rule, BatchReader batches, WriteThrottle throttle) {
+    SegmentCleaning(PartitionLog log, CompactionRule rule, BatchReader batches, Throttle throttle) {
         this.log = log;
         this.rule = rule;
         this.batches = batches;

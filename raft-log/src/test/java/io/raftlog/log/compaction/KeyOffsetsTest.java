@@ -3,7 +3,6 @@ package io.raftlog.log.compaction;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
@@ -18,14 +17,14 @@ class KeyOffsetsTest {
 
         for (long offset = 0; offset < 5_000; offset++) {
             String key = "key-" + random.nextInt(700);
-            assertThat(keys.put(bytes(key), offset)).isTrue();
+            assertThat(keys.put(hash(key), offset)).isTrue();
             model.put(key, offset);
         }
 
         assertThat(keys.size()).isEqualTo(model.size());
         for (int i = 0; i < 800; i++) {
             String key = "key-" + i;
-            assertThat(keys.newest(bytes(key))).isEqualTo(model.getOrDefault(key, -1L));
+            assertThat(keys.newest(hash(key))).isEqualTo(model.getOrDefault(key, -1L));
         }
     }
 
@@ -33,27 +32,27 @@ class KeyOffsetsTest {
     void aKeyThatDoesNotFitIsReportedAndChangesNothing() {
         KeyOffsets keys = new KeyOffsets(10 * KeyOffsets.BYTES_PER_SLOT);
         int held = 0;
-        while (keys.put(bytes("key-" + held), held)) {
+        while (keys.put(hash("key-" + held), held)) {
             held++;
         }
 
         assertThat(held).isEqualTo(keys.capacity()).isEqualTo(8);
-        assertThat(keys.newest(bytes("key-" + held))).isEqualTo(-1);
-        assertThat(keys.put(bytes("key-3"), 99)).isTrue();
-        assertThat(keys.newest(bytes("key-3"))).isEqualTo(99);
+        assertThat(keys.newest(hash("key-" + held))).isEqualTo(-1);
+        assertThat(keys.put(hash("key-3"), 99)).isTrue();
+        assertThat(keys.newest(hash("key-3"))).isEqualTo(99);
     }
 
     @Test
     void clearEmptiesTheTable() {
         KeyOffsets keys = new KeyOffsets(1_000);
-        keys.put(bytes(""), 0);
+        keys.put(hash(""), 0);
         keys.clear();
 
-        assertThat(keys.newest(bytes(""))).isEqualTo(-1);
+        assertThat(keys.newest(hash(""))).isEqualTo(-1);
         assertThat(keys.size()).isZero();
     }
 
-    private static ByteBuffer bytes(String key) {
-        return UTF_8.encode(key);
+    private static KeyOffsets.Hash hash(String key) {
+        return new KeyOffsets(0).hashOf(UTF_8.encode(key));
     }
 }
