@@ -7,6 +7,8 @@ import io.raftlog.tools.admin.report.ReportFolder;
 import io.raftlog.tools.admin.report.VerifyResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,10 +32,17 @@ class VerifyMirrorTest {
         assertValid("--mirror");
     }
 
-    private void assertValid(String mirror) throws Exception {
+    @Test
+    void theHistoryOfAMoveIntoTieredTopicsIsValid() throws Exception {
+        assertValid("--mirror", "--tiered");
+    }
+
+    private void assertValid(String... options) throws Exception {
         Path raftlog = Path.of(System.getProperty("raftlog.test.distribution"), "bin", "raftlog");
         Path output = folder.resolve("output");
-        Process verify = new ProcessBuilder(raftlog.toString(), "verify", mirror, "--report", "reports/move")
+        List<String> command = new ArrayList<>(List.of(raftlog.toString(), "verify", "--report", "reports/move"));
+        command.addAll(List.of(options));
+        Process verify = new ProcessBuilder(command)
                 .directory(folder.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())

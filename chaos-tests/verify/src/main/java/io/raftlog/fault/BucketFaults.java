@@ -5,6 +5,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.objectstore.DirectoryStore;
 import io.raftlog.objectstore.ObjectStore;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ import java.util.function.Consumer;
  *
  * <p>Thread-safe. The faults run on a thread of their own until {@link #close}.
  */
-public final class BucketFaults implements AutoCloseable {
+public final class BucketFaults implements Closeable {
     private static final int MAX_FAULT_MS = 12_000;
     private static final int MAX_PAUSE_MS = 20_000;
 

@@ -1,5 +1,6 @@
 package io.raftlog.verify;
 
+import com.google.common.collect.Iterators;
 import io.raftlog.fault.FaultKind;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * The settings of a run.
@@ -30,6 +32,7 @@ public record VerifyPlan(
         Path report,
         String command) {
     private static final int ACKS_BETWEEN_RESTARTS = 200;
+    private static final Duration PAUSE_BETWEEN_KILLS = Duration.ofSeconds(10);
 
     /** A fixed list of faults needs no deadline, which on a busy machine would silently leave out the last ones. */
     private static final Duration UNTIL_THE_LAST_FAULT = Duration.ofDays(365);
@@ -92,6 +95,23 @@ public record VerifyPlan(
                 Map.of(),
                 report,
                 command);
+    }
+
+    /** Extends a fixed list of faults: once the cluster has recovered from the last, a step runs, and then three nodes are killed in turn. */
+    public VerifyPlan followedBy(Runnable step) {
+        var kill = new PlannedFault(
+                FaultKind.KILL,
+                FaultTarget.ANY,
+                ACKS_BETWEEN_RESTARTS,
+                PAUSE_BETWEEN_KILLS,
+                Duration.ZERO,
+                workload.seed());
+        List<Supplier<Iterator<PlannedFault>>> phases = List.of(faults::orElseThrow, () -> {
+            step.run();
+            return List.of(kill, kill, kill).iterator();
+        });
+        Iterator<PlannedFault> all = Iterators.concat(Iterators.transform(phases.iterator(), Supplier::get));
+        return new VerifyPlan(workload, duration, faultsWithin, Optional.of(all), skipped, report, command);
     }
 
     /** Creates a plan that injects exactly these faults in order, even if they take longer than {@code duration}. */

@@ -1,5 +1,6 @@
 package io.raftlog.verify.cli;
 
+import com.google.common.io.Closer;
 import io.raftlog.broker.config.FoundingNodes;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
@@ -139,7 +140,8 @@ public final class VerifyCommand extends Subcommand {
     @Option(
             names = "--tiered",
             description =
-                    "Tier all topics, so that most records are only in a bucket, which fails and has damaged objects now and then.")
+                    "Tier all topics, so that most records are only in a bucket, which fails and has damaged objects now and then."
+                            + " With --mirror, those of the target; with --upgrade-from, after the upgrade, which raises the cluster level.")
     boolean tiered;
 
     @Option(
@@ -223,10 +225,6 @@ public final class VerifyCommand extends Subcommand {
             throw CommandFailure.usage(
                     "--queue cannot be combined with --secure, --mirror, --upgrade-from or --bootstrap-server");
         }
-        if (tiered && (mirror != null || upgradeFrom != null || global().bootstrapServers != null)) {
-            throw CommandFailure.usage(
-                    "--tiered cannot be combined with --mirror, --upgrade-from or --bootstrap-server");
-        }
         // Turn logging off if Kafka's client is used, because it logs errors during ordinary rebalances.
         boolean withKafka =
                 client == WorkloadClient.KAFKA || (global().bootstrapServers == null && upgradeFrom == null);
@@ -287,7 +285,12 @@ public final class VerifyCommand extends Subcommand {
                     ? kafka
                     : new RaftlogLibrary(user.clientConfig(), kafka.transactionalSenders(), consumerRacks);
             Consumer<String> progress = progress();
-            try (BucketFaults bucket = tiered ? startTiering(cluster, runSeed, progress) : null) {
+            try (Closer closer = Closer.create()) {
+                if (tiered && upgradeFrom != null) {
+                    Runnable tiering = () -> closer.register(startTiering(cluster, runSeed, progress));
+                    return Verification.run(testbed, clients, plan.followedBy(tiering), progress);
+                }
+                closer.register(tiered ? startTiering(cluster, runSeed, progress) : null);
                 return queue
                         ? Verification.run(testbed, clients, ShareWorkload.besideSdk(cluster), plan, progress)
                         : Verification.run(testbed, clients, plan, progress);
@@ -297,6 +300,10 @@ public final class VerifyCommand extends Subcommand {
 
     private BucketFaults startTiering(LocalCluster cluster, long runSeed, Consumer<String> progress) {
         try (RaftlogClient admin = RaftlogClient.connect(cluster.clientConfig())) {
+            if (upgradeFrom != null) {
+                progress.accept("raising the cluster level, and tiering all topics");
+                admin.admin().raiseLevel().join();
+            }
             admin.admin()
                     .alterTopicDefaults(TIERING, Set.of(), ChangeMode.APPLY)
                     .join();
@@ -325,11 +332,22 @@ public final class VerifyCommand extends Subcommand {
                 kinds,
                 folder,
                 commandLine(runSeed));
-        var target = new TestbedFactory(nodes(), racks, false, kinds, Optional.empty(), Map.of(), runSeed, this::say);
+        var target = new TestbedFactory(
+                nodes(),
+                racks,
+                false,
+                kinds,
+                Optional.empty(),
+                tiered ? SHORT_INTERVALS : Map.of(),
+                runSeed,
+                this::say);
         var source = new TestbedFactory(MIN_NODES, 0, false, kinds, Optional.empty(), Map.of(), runSeed, this::say);
         return target.verify(testbed -> {
-            var run = new MirrorRun(testbed, plan, groupProtocol(runSeed), progress());
-            return kafka.isPresent() ? run.fromKafka(kafka.get()) : source.verify(run::fromRaftlog);
+            Consumer<String> progress = progress();
+            var run = new MirrorRun(testbed, plan, groupProtocol(runSeed), progress);
+            try (BucketFaults bucket = tiered ? startTiering(testbed.cluster(), runSeed, progress) : null) {
+                return kafka.isPresent() ? run.fromKafka(kafka.get()) : source.verify(run::fromRaftlog);
+            }
         });
     }
 
@@ -345,6 +363,9 @@ public final class VerifyCommand extends Subcommand {
         }
         if (secure) {
             throw localClusterOnly("--secure");
+        }
+        if (tiered) {
+            throw localClusterOnly("--tiered");
         }
         ClientLibrary clients = client == WorkloadClient.KAFKA
                 ? new KafkaLibrary(bootstrapServers(), groupProtocol(runSeed), kafkaSettings(), ConsumerRacks.NONE)
