@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.remote.Catalog;
 import io.raftlog.log.remote.Claims;
 import io.raftlog.objectstore.DirectoryStore;
+import io.raftlog.partition.CheckpointFile;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.AppendCopiesRequest;
@@ -70,6 +72,7 @@ class TieredClusterTest {
     private TestCluster nodes = new TestCluster(Path.of(""), 0);
     private PartitionId orders = PartitionId.getDefaultInstance();
     private final List<String> acknowledged = new ArrayList<>();
+    private int checkpointIntervalMs = 1_000;
 
     private Path bucket() {
         return folder.resolve("bucket");
@@ -79,10 +82,14 @@ class TieredClusterTest {
         Files.createDirectory(bucket());
         nodes = new TestCluster(folder, founders)
                 .with(Map.of(
-                        "remote.url", "file://" + bucket(),
-                        "remote.delete.delay.ms", "1000",
-                        "retention.check.interval.ms", "200",
-                        "checkpoint.interval.ms", "1000"))
+                        "remote.url",
+                        "file://" + bucket(),
+                        "remote.delete.delay.ms",
+                        "1000",
+                        "retention.check.interval.ms",
+                        "200",
+                        "checkpoint.interval.ms",
+                        String.valueOf(checkpointIntervalMs)))
                 .withKafka()
                 .start();
         orders = TestClient.partition(nodes.create("orders", 1, founders, configs), 0);
@@ -169,6 +176,23 @@ class TieredClusterTest {
         eventually().until(() -> nodes.status(1).getNoticesCount() == 0);
     }
 
+    /** After a crash the replica starts from that checkpoint. */
+    @Test
+    void noSegmentIsDeletedBeforeADurableCheckpointListsItsObject() throws Exception {
+        checkpointIntervalMs = 600_000;
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+
+        Path replica = nodes.files(1).root().resolve("partitions/" + NodeFiles.groupOf(orders));
+        long firstLocal = segments(1).first();
+        assertThat(new CheckpointFile(new LocalDisk(), replica).read())
+                .as("the checkpoint lists the deleted records")
+                .hasValueSatisfying(checkpoint -> assertThat(checkpoint.remote().endOffset())
+                        .as("the checkpoint lists the deleted records")
+                        .isGreaterThanOrEqualTo(firstLocal));
+    }
+
     @Test
     void aDamagedObjectIsWrittenAgainBeforeItsRecordsLeaveTheDisk() throws Exception {
         start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));
@@ -224,8 +248,8 @@ class TieredClusterTest {
         String claim = Claims.write(store, UUID.randomUUID(), Duration.ofHours(1), Map.of(id, 1L));
 
         trim(3);
-        eventually().until(() -> !objects().get(0).getFileName().toString().startsWith("%020d".formatted(0)));
-        assertThat(objects().get(0).getFileName().toString()).startsWith("%020d".formatted(1));
+        eventually().until(() -> !hasObjectFrom(0));
+        assertThat(hasObjectFrom(1)).as("the claimed object").isTrue();
 
         PartitionId other = TestClient.partition(nodes.create("other", 1, 1, TIERED), 0);
         nodes.append(other, "value");
@@ -236,7 +260,7 @@ class TieredClusterTest {
                     .deleteTopic(DeleteTopicRequest.newBuilder().setName(topic).build());
         }
         eventually().until(() -> Catalog.list(store).size() == 1);
-        assertThat(objects().get(0).getFileName().toString()).startsWith("%020d".formatted(1));
+        assertThat(hasObjectFrom(1)).as("the claimed object").isTrue();
 
         store.delete(claim);
         eventually()
@@ -254,7 +278,11 @@ class TieredClusterTest {
 
         nodes.setConfig("orders", "retention.ms", "1");
 
-        eventually().until(() -> objects().equals(List.of(abandoned)));
+        eventually().until(() -> List.of(abandoned).containsAll(objects()));
+        eventually()
+                .alias("the abandoned object is reported")
+                .until(() -> nodes.status(1).getNoticesCount() > 0);
+        assertThat(objects()).as("the abandoned object").containsExactly(abandoned);
         awaitNotice(1, "that its log does not list");
     }
 
@@ -440,6 +468,11 @@ class TieredClusterTest {
         nodes.setConfig("orders", "cleanup.policy", "compact");
 
         eventually().untilAsserted(() -> assertThat(readAll()).containsExactly("1=new"));
+    }
+
+    private boolean hasObjectFrom(long baseOffset) throws IOException {
+        return objects().stream()
+                .anyMatch(object -> object.getFileName().toString().startsWith("%020d".formatted(baseOffset)));
     }
 
     private void produce() {

@@ -436,8 +436,8 @@ class TransactionalLogProperties {
         }
 
         /**
-         * Asserts that each remaining marker ends a transaction that still has records, and that no aborted transaction
-         * remains.
+         * Asserts that each remaining marker ends a transaction that still has records, that all such records have their marker,
+         * and that no aborted transaction remains.
          */
         void assertMarkersHaveRecords() throws IOException {
             Set<Long> withRecords = new HashSet<>();
@@ -453,6 +453,7 @@ class TransactionalLogProperties {
                     withRecords.add(batch.producerId());
                 }
             }
+            assertThat(withRecords).as("the producers whose records have no marker").isEmpty();
         }
     }
 }

@@ -103,6 +103,7 @@ class TieredLogProperties {
                 long from = start + random.nextInt((int) (end - start));
                 int maxBytes = List.of(1, 500, 1 << 20).get(random.nextInt(3));
                 assertThat(read(from, end, offset -> tiered.find(offset, end, maxBytes, isolation)))
+                        .as("what a consumer sees")
                         .isEqualTo(read(
                                 from,
                                 end,

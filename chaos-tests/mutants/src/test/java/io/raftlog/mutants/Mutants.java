@@ -379,7 +379,8 @@ final class Mutants {
                     FollowerReadMutants.ALL,
                     SecurityMutants.ALL,
                     MirrorMutants.ALL,
-                    QueueMutants.ALL)
+                    QueueMutants.ALL,
+                    TieringMutants.ALL)
             .flatMap(List::stream)
             .toList();
 
