@@ -116,6 +116,13 @@ public final class PartitionLog implements Closeable {
                 .map(present -> Math.min(present, recorded));
     }
 
+    /** Returns the base offset of the last segment of a log that is not open, which is where the sealed ones end; 0 if it has no segment. */
+    public static long sealedEndIn(Disk disk, Path directory) throws IOException {
+        return disk.list(directory).stream()
+                .flatMap(name -> SegmentFiles.baseOfLog(name).stream())
+                .reduce(0L, Math::max);
+    }
+
     /** Forces the segments of a log that is not open, which a killed process may have left in the page cache. */
     public static void forceFiles(Disk disk, Path directory) throws IOException {
         for (String name : disk.list(directory)) {

@@ -75,7 +75,7 @@ public final class LostCommands {
      * @param checkpoint is past the last such batch, whether that was committed or not
      * @param committedOffset the end of the copy's own checkpoint
      * @param lastTerm the term of its last intact batch
-     * @param endOffset the offset after that batch
+     * @param endOffset the offset after that batch, or after the sealed segments if these end with damage
      */
     public record Skip(PartitionCheckpoint checkpoint, long committedOffset, long lastTerm, long endOffset) {
         /** Call it only for the copy with which a recovery continues, because its records then count as committed. */
@@ -85,14 +85,18 @@ public final class LostCommands {
     }
 
     /**
-     * Finds out whether a {@link Skip} would make a copy longer, and changes nothing. If intact batches follow the usable ones, it reads
+     * Finds out whether a {@link Skip} would make a copy longer, and changes nothing. If intact batches or sealed segments follow the usable ones, it reads
      * all batches after the checkpoint, which must not be damaged.
      *
      * @param usableEnd the end offset that a recovery reaches without a skip
      */
     public static Optional<Skip> findSkip(Disk disk, Path directory, long usableEnd) throws IOException {
-        if (!disk.isDirectory(directory)
-                || !IntactBatches.read(disk, directory, usableEnd, Long.MAX_VALUE)
+        if (!disk.isDirectory(directory)) {
+            return Optional.empty();
+        }
+        long sealedEnd = PartitionLog.sealedEndIn(disk, directory);
+        if (sealedEnd <= usableEnd
+                && !IntactBatches.read(disk, directory, usableEnd, Long.MAX_VALUE)
                         .batches()
                         .hasRemaining()) {
             return Optional.empty();
@@ -114,17 +118,18 @@ public final class LostCommands {
                 offset = batch.nextOffset();
             }
         }
-        long nextOffset = end;
+        // Damage at the end of a sealed segment is no torn tail, even if no batch follows.
+        long nextOffset = offset < sealedEnd ? sealedEnd : end;
         if (nextOffset <= Math.max(usableEnd, before.nextOffset())) {
             return Optional.empty();
         }
         Comparator<EpochStart> byEpoch = Comparator.comparingInt(EpochStart::epoch);
-        long lastEpoch = Comparators.isInOrder(epochs, byEpoch)
+        long lastEpoch = !epochs.isEmpty() && Comparators.isInOrder(epochs, byEpoch)
                 ? epochs.get(epochs.size() - 1).epoch()
                 : 1;
         epochs.removeIf(epoch -> epoch.startOffset() >= nextOffset);
         // No CRC covers an epoch. If one is out of order, it is unknown which is wrong, and none is kept.
-        boolean ordered = Comparators.isInOrder(epochs, byEpoch);
+        boolean ordered = !epochs.isEmpty() && Comparators.isInOrder(epochs, byEpoch);
         long term = Math.max(
                 before.applied().term(), ordered ? epochs.get(epochs.size() - 1).epoch() : 1);
         var checkpoint = new PartitionCheckpoint(
@@ -137,7 +142,8 @@ public final class LostCommands {
                 before.truncatedTerm(),
                 before.compactionLimit(),
                 before.remote());
-        return Optional.of(new Skip(checkpoint, before.nextOffset(), Math.max(term, lastEpoch), offset));
+        return Optional.of(
+                new Skip(checkpoint, before.nextOffset(), Math.max(term, lastEpoch), Math.max(offset, sealedEnd)));
     }
 
     private static PartitionCheckpoint emptyAt(long offset) {

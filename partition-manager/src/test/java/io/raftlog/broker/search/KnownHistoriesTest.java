@@ -67,6 +67,15 @@ class KnownHistoriesTest {
             new Step.DamageRecords(1, Map.of(1, 1), Step.Moment.RUNNING),
             new Step.DamageFiles(Set.of(1), Step.FileKind.CHECKPOINT, true, Step.Harm.FLIP_BIT, Step.Moment.STOPPED));
 
+    /** No intact batch follows the damaged one. Only the empty segment after it shows that it is no torn tail. */
+    private static final History DAMAGED_CHECKPOINT_AND_LAST_BATCH = new History(
+            -12,
+            new History.Setup(1, DAILY, 300),
+            new Step.Write(1, 4, 3_000),
+            new Step.Pause(2_500),
+            new Step.DamageFiles(Set.of(1), Step.FileKind.CHECKPOINT, true, Step.Harm.DELETE, Step.Moment.STOPPED),
+            new Step.DamageRecords(1, Map.of(1, 4), Step.Moment.STOPPED));
+
     /** Only the manifest in the bucket says that the log begins before its first local segment. */
     private static final History TIERED_WITHOUT_ANY_CHECKPOINT = new History(
             -20,
@@ -136,6 +145,7 @@ class KnownHistoriesTest {
                         powerCutWithDamaged(-6, Step.FileKind.SAVED_LOG),
                         TIERED_WITHOUT_ANY_CHECKPOINT,
                         POWER_CUT_IN_QUARANTINE,
+                        DAMAGED_CHECKPOINT_AND_LAST_BATCH,
                         Histories.of(28),
                         Histories.of(35)),
                 5);
