@@ -426,6 +426,8 @@ final class HistoryRun {
         String outcome = operator.recover(plan);
         if (outcome.startsWith(Operator.DONE)) {
             perhapsLost.removeAll(plan.getLostNodesList());
+            // Nodes that an earlier recovery has given up are the cluster again if all its survivors were wiped.
+            clients.avoided().removeAll(plan.getSurvivorsList());
         } else {
             perhapsLost.addAll(plan.getLostNodesList());
         }

@@ -32,6 +32,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Runs the commands of an operator through the gRPC ports. Each returns the response as text.
@@ -148,7 +149,9 @@ final class Operator {
 
     String recover(RecoverResponse plan) {
         var request = RecoverRequest.newBuilder().setPlanId(plan.getPlanId()).setApply(true);
-        return outcome(Optional.ofNullable(clients.nodes().get(plan.getSurvivors(0)))
+        return outcome(plan.getSurvivorsList().stream()
+                        .flatMap(nodeId -> Stream.ofNullable(clients.nodes().get(nodeId)))
+                        .findFirst()
                         .flatMap(node -> node.call(ClusterGrpc.getRecoverMethod(), request.build()))
                         .map(RecoverResponse::getError))
                 + ": " + TextFormat.printer().emittingSingleLine(true).printToString(plan);
