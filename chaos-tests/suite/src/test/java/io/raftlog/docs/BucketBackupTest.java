@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import javax.net.ServerSocketFactory;
@@ -184,7 +185,22 @@ class BucketBackupTest {
             run(lost + "raftlog local destroy --yes");
         }
 
-        run("raftlog restore --tiered s3://archive/tiered --apply");
+        String restore = "raftlog restore --tiered s3://archive/tiered --apply";
+        assertThat(fail(restore + " --topic-id " + UUID.randomUUID())).contains("none of the selected topics");
+        Map<String, byte[]> manifests = new HashMap<>();
+        for (S3Object object : objects("tiered/topics/")) {
+            if (object.key().contains("/manifest-")) {
+                manifests.put(
+                        object.key(),
+                        s3.getObjectAsBytes(get -> get.bucket(BUCKET).key(object.key()))
+                                .asByteArray());
+                s3.deleteObject(delete -> delete.bucket(BUCKET).key(object.key()));
+            }
+        }
+        assertThat(fail(restore)).contains("segments of events/0", "no manifest");
+        manifests.forEach(this::put);
+
+        run(restore);
         assertThat(run(read + "; raftlog topic delete events --yes >/dev/null")).isEqualTo(expected);
     }
 

@@ -4,6 +4,8 @@ import com.google.common.io.ByteSource;
 import com.google.common.primitives.Ints;
 import io.raftlog.objectstore.ObjectStore;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -51,8 +53,12 @@ public final class Catalog {
 
     /** Deletes all objects of a topic. The entry goes last, so that an interrupted deletion is repeated. */
     public static void delete(ObjectStore store, Entry topic) throws IOException {
-        // In this order a partition's manifests go before its segments, so that no restore finds a part of it.
-        for (String key : store.list(RemoteLog.prefixOf(topic.topicId())).descendingKeySet()) {
+        List<String> keys =
+                new ArrayList<>(store.list(RemoteLog.prefixOf(topic.topicId())).keySet());
+        // All manifests go first. A restore refuses segments without one, but would take a partition without any object
+        // for empty.
+        keys.sort(Comparator.comparing(key -> !RemoteLog.isManifest(key)));
+        for (String key : keys) {
             store.delete(key);
         }
         store.delete(topic.key());

@@ -7,6 +7,7 @@ import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.objectstore.ObjectStore;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -19,6 +20,9 @@ final class FramedObjects {
 
     private static final int VERSION = 1;
 
+    /** Enough for the manifest of a partition of some ten terabytes. A wrong object of any size then fails its CRC, instead of filling the heap. */
+    private static final int MAX_BYTES = 16 << 20;
+
     private FramedObjects() {}
 
     static void write(ObjectStore store, String key, MessageLite message) throws IOException {
@@ -30,9 +34,9 @@ final class FramedObjects {
 
     /** Empty if the object was deleted since it was listed. */
     static <T> Optional<T> read(ObjectStore store, String key, Parser<T> parser) throws IOException {
-        try {
+        try (InputStream in = store.get(key, 0)) {
             return Optional.of(parser.parseFrom(
-                    ChecksummedFile.unframed(MAGIC, VERSION, ByteBuffer.wrap(store.read(key)), Path.of(key))));
+                    ChecksummedFile.unframed(MAGIC, VERSION, ByteBuffer.wrap(in.readNBytes(MAX_BYTES)), Path.of(key))));
         } catch (NoSuchFileException deleted) {
             return Optional.empty();
         } catch (CorruptLogException e) {

@@ -44,6 +44,9 @@ public final class RemoteLog {
     private static final Pattern MANIFEST_KEY = Pattern.compile("manifest-(\\d{10})-\\d{10}-[0-9a-f]{16}");
     private static final int BUFFER_BYTES = 64 << 10;
 
+    /** Far more than any index has. A wrong object of any size then fails the check of its hash, instead of filling the heap. */
+    private static final int MAX_INDEX_BYTES = 4 << 20;
+
     /** @param missing whether a listing can tell that the damage is over */
     private record Damage(String reason, boolean missing) {}
 
@@ -78,6 +81,15 @@ public final class RemoteLog {
 
     static String prefixOf(UUID topicId) {
         return "topics/" + topicId + "/";
+    }
+
+    /** The common prefix of the partition's keys. */
+    public String prefix() {
+        return prefix;
+    }
+
+    static boolean isManifest(String key) {
+        return MANIFEST_KEY.matcher(key.substring(key.lastIndexOf('/') + 1)).matches();
     }
 
     RemoteCache cache() {
@@ -115,7 +127,7 @@ public final class RemoteLog {
 
     RemoteIndex readIndex(RemoteSegment segment) throws IOException {
         try (InputStream in = open(segment, INDEX, 0, Long.MAX_VALUE)) {
-            byte[] bytes = in.readAllBytes();
+            byte[] bytes = in.readNBytes(MAX_INDEX_BYTES);
             if (RemoteIndex.hashOf(bytes) != segment.hash()) {
                 throw damaged(segment, INDEX, "does not match the hash in its name", false);
             }

@@ -45,10 +45,9 @@ record BackupSource(StoredBackup backup, int maxReplicas) implements Source {
         return backup.manifest();
     }
 
-    /** Includes the backup's time, so that one backup cannot continue the restore of another. */
     @Override
     public String id() {
-        return "backup-" + manifest().clusterId() + "-" + manifest().begun().toEpochMilli();
+        return backup.id();
     }
 
     @Override

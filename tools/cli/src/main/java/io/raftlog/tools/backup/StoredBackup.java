@@ -11,11 +11,17 @@ import java.util.function.BiFunction;
 /** A complete backup in a {@link BackupStore}. Immutable. Its files can be read until the store is closed. */
 public final class StoredBackup {
     private final String location;
+    private final String id;
     private final Manifest manifest;
     private final BiFunction<Topic, Integer, PartitionFiles> files;
 
     StoredBackup(String location, Manifest manifest, BiFunction<Topic, Integer, PartitionFiles> files) {
+        this(location, "backup-" + manifest.clusterId() + "-" + manifest.begun().toEpochMilli(), manifest, files);
+    }
+
+    StoredBackup(String location, String id, Manifest manifest, BiFunction<Topic, Integer, PartitionFiles> files) {
         this.location = location;
+        this.id = id;
         this.manifest = manifest;
         this.files = files;
     }
@@ -23,6 +29,11 @@ public final class StoredBackup {
     /** The path or URL by which commands take this backup. */
     public String location() {
         return location;
+    }
+
+    /** Only a backup with the same id can continue an interrupted restore. */
+    String id() {
+        return id;
     }
 
     public Manifest manifest() {
@@ -35,7 +46,7 @@ public final class StoredBackup {
 
     /** See {@link Manifest#only}. */
     StoredBackup only(Set<String> topics) {
-        return new StoredBackup(location, manifest.only(topics), files);
+        return new StoredBackup(location, id, manifest.only(topics), files);
     }
 
     /** Throws if a record file is missing or has another size. It reads no records. */

@@ -1,10 +1,12 @@
 package io.raftlog.tools.backup;
 
 import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.log.remote.Bucket;
 import io.raftlog.log.remote.Catalog;
 import io.raftlog.log.remote.Claims;
+import io.raftlog.log.remote.DamagedObjectException;
 import io.raftlog.log.remote.RemoteCache;
 import io.raftlog.log.remote.RemoteLog;
 import io.raftlog.log.remote.RemoteSegment;
@@ -96,7 +98,18 @@ public final class TieredHistory implements AutoCloseable {
             }
             topics.add(choose(byName.get(name), selection, notes));
         }
-        // The time is part of the restore's identity, so it must be the same when the restore is continued.
+        Set<UUID> ids = topics.stream().map(Manifest.Topic::id).collect(Collectors.toSet());
+        Set<UUID> unused = Sets.difference(selection.ids(), ids);
+        if (!unused.isEmpty()) {
+            throw CommandFailure.of(
+                    ErrorCode.UNKNOWN_TOPIC,
+                    "none of the selected topics in " + store.urlOf("") + " has the id "
+                            + unused.iterator().next(),
+                    "they have: "
+                            + topics.stream()
+                                    .map(topic -> topic.name() + " " + topic.id())
+                                    .collect(Collectors.joining(", ")));
+        }
         Instant newest = Instant.ofEpochMilli(topics.stream()
                 .flatMap(Manifest.Topic::files)
                 .mapToLong(RecordFile::newest)
@@ -104,6 +117,8 @@ public final class TieredHistory implements AutoCloseable {
                 .orElse(0));
         return new StoredBackup(
                 store.urlOf(""),
+                // The id has no time, because the cluster may upload more before an interrupted restore is continued.
+                "tiered-" + selection.generation() + "-" + Integer.toHexString(ids.hashCode()),
                 new Manifest(
                         Manifest.FORMAT, "tiered", newest, topics, List.of(), Map.of(), Optional.empty(), Set.of()),
                 (topic, partition) -> Objects.requireNonNull(partitions.get(new PartitionId(topic.id(), partition))));
@@ -137,8 +152,16 @@ public final class TieredHistory implements AutoCloseable {
         for (int number : Catalog.partitionsOf(store, entry)) {
             var id = new PartitionId(entry.topicId(), number);
             var log = new RemoteLog(bucket, id);
-            List<RemoteLog.ManifestObject> manifests =
-                    log.list(RemoteSegments.NONE).manifests();
+            RemoteLog.Listing listing = log.list(RemoteSegments.NONE);
+            List<RemoteLog.ManifestObject> manifests = listing.manifests();
+            if (manifests.isEmpty() && !listing.segments().isEmpty()) {
+                throw CommandFailure.failed(
+                        "the bucket has segments of " + entry.name() + "/" + number + " with id " + entry.topicId()
+                                + ", but no manifest that lists them",
+                        "the topic is being deleted, or its first upload has not finished, or the manifest was lost",
+                        "put the manifest back, or move these objects away to restore the other partitions:  "
+                                + log.urlOf(log.prefix()));
+            }
             manifests.stream()
                     .skip(1)
                     .map(each -> RecoveryPlan.recoveriesBefore(each.term()))
@@ -152,7 +175,7 @@ public final class TieredHistory implements AutoCloseable {
                     .filter(each -> RecoveryPlan.recoveriesBefore(each.term()) <= generation)
                     .findFirst();
             if (object.isPresent()) {
-                RemoteManifest manifest = log.read(object.get());
+                RemoteManifest manifest = read(log, object.get());
                 var objects = new SegmentObjects(log, RemoteSegments.of(manifest.getSegments()));
                 partitions.put(id, objects);
                 found.put(number, objects.describe(number, manifest.getLogStartOffset()));
@@ -169,10 +192,17 @@ public final class TieredHistory implements AutoCloseable {
         }
         generations.forEach(earlier -> notes.accept(entry.name()
                 + " was recovered from a lost majority. For its records from before that:  --generation " + earlier));
+        List<Integer> empty = new ArrayList<>();
         for (int number = 0; number < Math.max(newest.getPartitions(), Collections.max(found.keySet()) + 1); number++) {
             var id = new PartitionId(entry.topicId(), number);
             partitions.putIfAbsent(id, new SegmentObjects(new RemoteLog(bucket, id), RemoteSegments.NONE));
-            found.putIfAbsent(number, new Manifest.Partition(number, 0, 0, List.of(), List.of()));
+            if (found.putIfAbsent(number, new Manifest.Partition(number, 0, 0, List.of(), List.of())) == null) {
+                empty.add(number);
+            }
+        }
+        if (!empty.isEmpty()) {
+            notes.accept("the bucket has no records of the partitions " + empty + " of " + entry.name()
+                    + ", so they are restored empty");
         }
         return new Manifest.Topic(
                 entry.name(),
@@ -181,6 +211,17 @@ public final class TieredHistory implements AutoCloseable {
                 false,
                 newest.getConfigsMap(),
                 List.copyOf(found.values()));
+    }
+
+    private static RemoteManifest read(RemoteLog log, RemoteLog.ManifestObject manifest) throws IOException {
+        try {
+            return log.read(manifest);
+        } catch (DamagedObjectException e) {
+            throw CommandFailure.failed(
+                    String.valueOf(e.getMessage()),
+                    "while the topic exists, its cluster writes the manifest again within an hour",
+                    "otherwise put back an intact copy, or move it away to use an older manifest, if there is one");
+        }
     }
 
     /** Keeps the cluster from deleting the loaded partitions' objects until some hours after this object is closed. */
