@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.raftlog.common.FileTree;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.log.remote.Catalog;
 import io.raftlog.log.remote.Claims;
@@ -22,6 +23,7 @@ import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -234,6 +236,46 @@ class TieredClusterTest {
         nodes.files(1).flipBit(NodeFiles.groupOf(orders));
 
         assertThat(readAll()).isEqualTo(acknowledged);
+    }
+
+    @Test
+    void theTrimThatGivesUpLostObjectsSparesTheRecordsOnTheDisk() throws Exception {
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+        nodes.setConfig("orders", "segment.ms", "1");
+        nodes.setConfig("orders", "local.retention.ms", "-2");
+        produce();
+        eventually().until(() -> uploadedEnd() == 3);
+        nodes.stop(1);
+        FileTree.delete(bucket().resolve("topics"));
+        nodes.startNode(1);
+
+        awaitNotice(1, "raftlog topic trim orders --partition 0 --before 1 --apply");
+        awaitNotice(1, "gets no uploads of that partition");
+        trim(1);
+
+        eventually().until(() -> nodes.status(1).getNoticesCount() == 0 && hasObjectFrom(1));
+        assertThat(TestClient.read(fetch(1).getBatches())).startsWith(acknowledged.get(1));
+    }
+
+    @Test
+    void anObjectThatIsLargerThanTheHeapIsOnlyDamaged() throws Exception {
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+        eventually().until(() -> uploadedEnd() == 2);
+        Path index = Path.of(objects().get(0).toString().replace(".log", ".index"));
+        Path manifest = manifests().get(0);
+        for (Path object : List.of(index, manifest)) {
+            try (var file = new RandomAccessFile(object.toFile(), "rw")) {
+                file.setLength(1L << 32);
+            }
+        }
+
+        assertThat(fetch(0).getError().getCode()).isEqualTo(ErrorCode.BUCKET_UNAVAILABLE.id());
+        awaitNotice(1, "does not match the hash in its name");
+        eventually().until(() -> !manifests().contains(manifest));
     }
 
     @Test
@@ -507,9 +549,17 @@ class TieredClusterTest {
     }
 
     private List<Path> objects() throws IOException {
+        return objects(".log");
+    }
+
+    private List<Path> manifests() throws IOException {
+        return objects("/manifest-");
+    }
+
+    private List<Path> objects(String keyPart) throws IOException {
         return new DirectoryStore(bucket())
                 .list("topics/" + ByteStrings.uuid(orders.getTopicId())).keySet().stream()
-                        .filter(key -> key.endsWith(".log"))
+                        .filter(key -> key.contains(keyPart))
                         .map(bucket()::resolve)
                         .toList();
     }

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.function.LongToIntFunction;
 import java.util.function.Supplier;
@@ -145,6 +146,15 @@ public final class ReplicaTiering {
         return machine.remote().damage(machine.applied().remote());
     }
 
+    /** The end of the last damaged records that this replica has only in the bucket; empty if its disk still has all damaged ones. */
+    public OptionalLong unreadableEnd() {
+        long localStart = machine.log().startOffset();
+        return damage().keySet().stream()
+                .filter(segment -> segment.baseOffset() < localStart)
+                .mapToLong(segment -> Math.min(localStart, segment.endOffset()))
+                .max();
+    }
+
     /** Describes the objects that this leader neither lists nor may delete, as of its last sweep. */
     public Optional<String> unlisted() {
         return machine.leaderTerm() == 0 ? Optional.empty() : unlisted;
@@ -160,7 +170,8 @@ public final class ReplicaTiering {
             checkedTerm = term;
         }
         if (isForeign) {
-            return false;
+            throw new IOException(machine.remote().urlOf("") + " has none of the objects of partition " + id
+                    + ", so it may be the wrong bucket, and gets no uploads of that partition");
         }
         OpenFiles files = machine.openFiles();
         if (files.applied().remote().startLost()) {
@@ -408,9 +419,20 @@ public final class ReplicaTiering {
                 ? Optional.empty()
                 : Optional.of(remote.urlOf(foreign.get(0)) + " and " + (foreign.size() - 1) + " more");
         Written own = manifest;
-        if (own == null
-                || listing.manifests().stream().noneMatch(object -> object.key().equals(own.key()))) {
+        Optional<RemoteLog.ManifestObject> stored = listing.manifests().stream()
+                .filter(object -> own != null && object.key().equals(own.key()))
+                .findAny();
+        if (own == null || stored.isEmpty()) {
             manifest = null;
+            return;
+        }
+        try {
+            remote.read(stored.get());
+        } catch (DamagedObjectException damaged) {
+            LOG.warn("partition {}: its manifest is written again: {}", id, damaged.getMessage());
+            // It no longer matches the state, so the next step replaces it.
+            manifest =
+                    new Written(own.term(), own.sequence(), own.key(), TieredTopic.getDefaultInstance(), own.start());
             return;
         }
         for (RemoteLog.ManifestObject object : listing.manifests()) {

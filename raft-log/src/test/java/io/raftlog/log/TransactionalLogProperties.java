@@ -453,7 +453,9 @@ class TransactionalLogProperties {
                     withRecords.add(batch.producerId());
                 }
             }
-            assertThat(withRecords).as("the producers whose records have no marker").isEmpty();
+            assertThat(withRecords)
+                    .as("the producers whose records have no marker")
+                    .isEmpty();
         }
     }
 }

@@ -39,6 +39,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -491,17 +492,19 @@ public final class Tiering implements AutoCloseable {
                                         + (damage.size() > 1 ? "; nor " + (damage.size() - 1) + " later segments" : "")
                                         + (others > 0 ? "; nor objects of " + others + " more partitions" : "")
                                         + ". Consumers wait there, unless a replica still has the records",
-                                "put the objects back, and check " + RemoteSettings.URL
-                                        + ". Or give up all records up to the last of them: "
-                                        + ShellCommand.of("topic trim", topic.name())
-                                                .with(
-                                                        "--partition",
-                                                        replica.id().partition())
-                                                .with(
-                                                        "--before",
-                                                        damage.lastKey().endOffset())
-                                                .with("--apply"),
+                                "put the objects back, and check " + RemoteSettings.URL + trimHint(replica, topic),
                                 Severity.PROBLEM)));
+    }
+
+    private static String trimHint(PartitionReplica replica, RegisteredTopic topic) {
+        OptionalLong end = replica.tiering().unreadableEnd();
+        return end.isEmpty()
+                ? ""
+                : ". Or give up all records up to the last that this node cannot read: "
+                        + ShellCommand.of("topic trim", topic.name())
+                                .with("--partition", replica.id().partition())
+                                .with("--before", end.getAsLong())
+                                .with("--apply");
     }
 
     /** Extrapolates the use of the disk since the trouble began. */
