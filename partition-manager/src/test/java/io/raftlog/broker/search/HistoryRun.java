@@ -72,6 +72,9 @@ final class HistoryRun {
     /** The nodes that a recovery with an unknown outcome was to give up. */
     private final Set<Integer> perhapsLost = new TreeSet<>();
 
+    /** The survivors of the last recovery that has given up nodes, as long as they have their volumes. */
+    private final Set<Integer> survivors = new TreeSet<>();
+
     /** The nodes whose snapshot of the metadata a step has damaged or wiped. */
     private final Set<Integer> withoutMetadata = new HashSet<>();
 
@@ -357,6 +360,7 @@ final class HistoryRun {
         machines.replaceVolume(nodeId, Map.of());
         withoutMetadata.add(nodeId);
         clients.avoided().remove(nodeId);
+        forgetRecovery(nodeId);
         if (hasLostMetadata()) {
             ledger.mayBeFoundedAgain();
         }
@@ -367,8 +371,16 @@ final class HistoryRun {
             machines.stop(nodeId, false);
         }
         destroy(nodes, nodeId -> machines.replaceVolume(nodeId, Objects.requireNonNull(snapshots.get(nodeId))));
+        nodes.forEach(this::forgetRecovery);
         mayHaveForgotten();
         start(nodes);
+    }
+
+    /** Once no survivor of a recovery has its volume, the nodes that it has given up may be the cluster again. */
+    private void forgetRecovery(int nodeId) {
+        if (survivors.remove(nodeId) && survivors.isEmpty()) {
+            perhapsLost.addAll(clients.avoided());
+        }
     }
 
     /** No node can tell that a copy is older by less than two seconds, so two such replicas may outvote a third. */
@@ -422,6 +434,8 @@ final class HistoryRun {
         harmed.addAll(plan.getLostNodesList());
         if (byMistake) {
             clients.avoided().addAll(plan.getLostNodesList());
+            survivors.clear();
+            survivors.addAll(plan.getSurvivorsList());
         }
         String outcome = operator.recover(plan);
         if (outcome.startsWith(Operator.DONE)) {
