@@ -79,7 +79,7 @@ class DeletionRules {
                     List.of(
                             "QuarantinedGroups.add",
                             "QuarantinedGroups.discard",
-                            "StartGate.discard",
+                            "StartGate.deleteLog",
                             "StartGate.open",
                             "DataDirectory.discardMetadata",
                             "DataDirectory.discardMetadataBesideSnapshot")),

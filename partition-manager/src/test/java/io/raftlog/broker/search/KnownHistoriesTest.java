@@ -98,6 +98,15 @@ class KnownHistoriesTest {
             new Step.DamageFiles(Set.of(2), Step.FileKind.RAFT, true, Step.Harm.TRUNCATE, Step.Moment.STOPPED),
             new Step.Wipe(new TreeSet<>(Set.of(1, 3))));
 
+    /** Their directories are left, but empty. The two must not found the metadata group again. */
+    private static final History TWO_VOTERS_WITHOUT_METADATA = new History(
+            -14,
+            new History.Setup(3, DAILY, 5_000),
+            new Step.Write(0, 4, 20),
+            new Step.Stop(THREE, Step.Ending.KILL, false),
+            new Step.DamageFiles(Set.of(1, 2), Step.FileKind.METADATA, true, Step.Harm.DELETE, Step.Moment.KILLED),
+            new Step.Pause(3_000));
+
     /** Without its Raft log, the damaged batch looks like the start of a torn tail. */
     private static final History DAMAGED_BATCH_AND_LOST_RAFT_LOG = new History(
             -9,
@@ -145,6 +154,7 @@ class KnownHistoriesTest {
                         powerCutWithDamaged(-6, Step.FileKind.SAVED_LOG),
                         TIERED_WITHOUT_ANY_CHECKPOINT,
                         POWER_CUT_IN_QUARANTINE,
+                        TWO_VOTERS_WITHOUT_METADATA,
                         DAMAGED_CHECKPOINT_AND_LAST_BATCH,
                         Histories.of(28),
                         Histories.of(35)),

@@ -56,6 +56,9 @@ public final class StartGate implements AutoCloseable {
     /** Whether the journal still has the records of the last process. */
     private boolean recovering;
 
+    /** True until {@link #finishRecovery}. */
+    private boolean starting = true;
+
     private StartGate(Disk disk, Path raftDirectory, Consumer<IOException> markFailed) throws IOException {
         this.disk = disk;
         this.raftDirectory = raftDirectory;
@@ -106,6 +109,7 @@ public final class StartGate implements AutoCloseable {
     public void finishRecovery() throws IOException {
         journal.finish();
         recovering = false;
+        starting = false;
     }
 
     /** Returns the groups that have a Raft log on this node, excluding quarantined groups. */
@@ -147,6 +151,7 @@ public final class StartGate implements AutoCloseable {
         if (quarantined.containsKey(groupId)) {
             return Optional.empty();
         }
+        boolean wasPresent = starting && hasLog(groupId);
         ReplicaFiles own = files.orElse(() -> log(groupId));
         Path markDirectory = own.directory();
         disk.createDirectories(markDirectory);
@@ -166,6 +171,12 @@ public final class StartGate implements AutoCloseable {
                 scan.log().write(disk, log(groupId));
             }
             quarantine(groupId, ((Quarantine) verdict).reason());
+            return Optional.empty();
+        }
+        if (wasPresent && scan.vote().isEmpty() && scan.saved().isEmpty()) {
+            // The files were lost, or never written. New ones would let the replica pass for one that has never voted,
+            // so it counts as absent, and whoever adds the group decides with what else the node knows.
+            deleteLog(groupId);
             return Optional.empty();
         }
         logOpening(groupId, scan, marked, open);
@@ -355,11 +366,15 @@ public final class StartGate implements AutoCloseable {
         quarantined.put(groupId, reason);
     }
 
-    /**
-     * Deletes the Raft log of a group that is not open, if there is one. The directory is renamed first, because a
-     * partly deleted directory would look like a replica that has lost entries.
-     */
+    /** Deletes the Raft log of a group that is not open, if there is one, and also a quarantined one. */
     public void discard(UUID groupId) throws IOException {
+        deleteLog(groupId);
+        quarantineDirectory.discard(groupId);
+        quarantined.remove(groupId);
+    }
+
+    /** The directory is renamed first, because a partly deleted directory would look like a replica that has lost entries. */
+    private void deleteLog(UUID groupId) throws IOException {
         Path deleted = raftDirectory.resolve(groupId + DELETED_SUFFIX);
         if (Files.exists(log(groupId))) {
             FileTree.delete(deleted);
@@ -367,8 +382,6 @@ public final class StartGate implements AutoCloseable {
             disk.syncDirectory(raftDirectory);
         }
         FileTree.delete(deleted);
-        quarantineDirectory.discard(groupId);
-        quarantined.remove(groupId);
     }
 
     /** Writes the clean-shutdown file. Must be called only after the Raft logs of these groups were saved and closed. */

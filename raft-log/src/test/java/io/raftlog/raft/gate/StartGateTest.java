@@ -227,6 +227,18 @@ class StartGateTest {
         assertThat(kept).doesNotExist();
     }
 
+    /** Two voters of the metadata group would otherwise found it again, beside the third that has its history. */
+    @Test
+    void aDirectoryThatHasLostAllItsFilesDoesNotBecomeANewReplica() throws IOException {
+        Files.createDirectories(log());
+
+        start();
+
+        assertThat(admit(ReplicaHistory.UNKNOWN)).isEmpty();
+        assertThat(gate.present()).isEmpty();
+        assertThat(gate.quarantined()).isEmpty();
+    }
+
     @Test
     void aNewReplicaIgnoresTheRecordsOfADeletedOne() throws IOException {
         new SyntheticRaftLog(log(), 0, List.of(3)).journaledAfter(0, StartGate.journalsIn(raft));
