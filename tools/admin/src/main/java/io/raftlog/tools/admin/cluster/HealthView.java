@@ -157,7 +157,9 @@ public record HealthView(
 
     /** The hint about lost records has the command with their offsets, which the operator cannot know otherwise. */
     private static String describe(NodeNotice notice) {
-        return notice.code() == ErrorCode.RECORDS_DAMAGED || notice.code() == ErrorCode.BUCKET_UNAVAILABLE ? notice.message() + "; " + notice.hint() : notice.message();
+        return notice.code() == ErrorCode.RECORDS_DAMAGED || notice.code() == ErrorCode.BUCKET_UNAVAILABLE
+                ? notice.message() + "; " + notice.hint()
+                : notice.message();
     }
 
     private static List<String> maintenance(ClusterDescription cluster) {
