@@ -105,7 +105,7 @@ class TransactionalLogProperties {
         scenario.check();
     }
 
-    @Property(tries = 100)
+    @Property(tries = 600)
     void compactionRemovesNothingBecauseOfAWrongIndex(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         Scenario scenario = new Scenario(random);

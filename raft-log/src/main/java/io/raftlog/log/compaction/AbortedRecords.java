@@ -5,6 +5,7 @@ import io.raftlog.record.RecordBatch;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
@@ -23,10 +24,17 @@ public final class AbortedRecords {
     }
 
     public boolean contains(RecordBatch batch) {
+        return markerOf(batch).isPresent();
+    }
+
+    /** The offset of the marker that aborts a batch; empty if it is not aborted. */
+    OptionalLong markerOf(RecordBatch batch) {
         if (!batch.isTransactional() || batch.isControl() || !markers.containsKey(batch.producerId())) {
-            return false;
+            return OptionalLong.empty();
         }
         Map.Entry<Long, Long> latest = markers.get(batch.producerId()).floorEntry(batch.baseOffset());
-        return latest != null && batch.baseOffset() < latest.getValue();
+        return latest != null && batch.baseOffset() < latest.getValue()
+                ? OptionalLong.of(latest.getValue())
+                : OptionalLong.empty();
     }
 }

@@ -1,8 +1,12 @@
 package io.raftlog.log.compaction;
 
+import com.google.common.collect.Streams;
+import io.raftlog.log.AbortedTransaction;
 import io.raftlog.log.MarkerCheck;
 import io.raftlog.log.PartitionLog;
+import io.raftlog.log.StoredBatches;
 import io.raftlog.record.RecordBatch;
+import io.raftlog.record.RecordBatches;
 import java.io.IOException;
 import java.util.List;
 
@@ -52,15 +56,24 @@ final class AbortedWindow {
         check.finish();
     }
 
-    /** For the second pass. */
+    /** For the second pass. Its windows begin at other offsets, so a wrong index may give answers that the first pass has not checked. */
     boolean contains(RecordBatch batch) throws IOException {
         boolean aborted = isIndexed(batch);
-        if (aborted && batch.nextOffset() <= firstDirtyOffset) {
-            // The first pass has not seen this batch.
+        if (aborted && !isAbortedBy(records.markerOf(batch).orElseThrow(), batch)) {
+            // This finds the true marker, and names the wrong entry.
             check.add(batch, true);
             check.finish();
         }
         return aborted;
+    }
+
+    private boolean isAbortedBy(long markerOffset, RecordBatch batch) throws IOException {
+        try (StoredBatches found = log.find(markerOffset, log.endOffset(), 1)) {
+            return Streams.stream(RecordBatches.in(found.read()))
+                    .flatMap(marker -> AbortedTransaction.by(marker).stream())
+                    .anyMatch(abort ->
+                            abort.producerId() == batch.producerId() && abort.firstOffset() <= batch.baseOffset());
+        }
     }
 
     private boolean isIndexed(RecordBatch batch) throws IOException {
