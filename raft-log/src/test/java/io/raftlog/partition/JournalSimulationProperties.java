@@ -408,6 +408,16 @@ class JournalSimulationProperties {
 
         /** The gate leaves CRCs and flipped epochs to the scrub. A batch of another history must not get that far. */
         private void requireDataUnlessScrubFails(List<Entry> kept) throws IOException {
+            if (machine().log().inspection().hasSuspects()) {
+                // The gate has found a mismatch in a sealed segment. A replica inspects it once the entries are
+                // applied.
+                long checkpoint =
+                        machine().restored().orElse(EntryPosition.NONE).index();
+                kept.stream()
+                        .filter(entry -> entry.position().index() > checkpoint
+                                && !entry.data().isEmpty())
+                        .forEach(entry -> machine().apply(entry.position(), entry.command()));
+            }
             if (Scrubs.firstProblem(machine().log()).isPresent()) {
                 return;
             }
@@ -430,6 +440,7 @@ class JournalSimulationProperties {
         void open(Journal journal) throws IOException {
             log = ReplicaLog.open(node.disk, directory, journal, this);
             mark = Marks.open(node.marks, partitionDirectory());
+            mark().flushed(log().id(), log().flushedSequence());
             log().onFlush(sequence -> mark().flushed(log().id(), sequence));
             // Entries that were lost may be sent again only by another leader.
             beginTerm();

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -180,7 +181,10 @@ public final class Journal implements AutoCloseable {
 
     private CompletableFuture<Void> release(JournalFile full) {
         var saves = new ArrayList<CompletableFuture<Void>>();
-        full.logs.forEach((log, last) -> saves.add(last.thenRunAsync(() -> save(log), threads.saves())));
+        // The order of the map differs between processes, and a simulation must be repeatable.
+        full.logs.entrySet().stream()
+                .sorted(Map.Entry.comparingByKey(Comparator.comparingLong(ReplicaLog::id)))
+                .forEach(last -> saves.add(last.getValue().thenRunAsync(() -> save(last.getKey()), threads.saves())));
         return CompletableFuture.allOf(saves.toArray(CompletableFuture[]::new)).thenRun(full.logs::clear);
     }
 

@@ -100,6 +100,11 @@ public final class ReplicaLog {
         return id;
     }
 
+    /** The sequence up to which all appends are durable. */
+    public synchronized long flushedSequence() {
+        return flushedSequence;
+    }
+
     /** @param listener receives a sequence up to which all appends have become durable; must not block */
     public void onFlush(LongConsumer listener) {
         flushListeners.add(listener);

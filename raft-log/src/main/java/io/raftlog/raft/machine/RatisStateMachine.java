@@ -151,6 +151,8 @@ public class RatisStateMachine extends BaseStateMachine
         checkpoints = started;
         checkpointer.add(check);
         ReplicaLog entries = logs.open(this, storage);
+        // A power cut may have left the mark behind the recovered log, whose entries this replica is about to report.
+        mark.flushed(entries.id(), entries.flushedSequence());
         entries.onFlush(sequence -> mark.flushed(entries.id(), sequence));
         log = entries;
         machine.recovered(LongStream.iterate(
