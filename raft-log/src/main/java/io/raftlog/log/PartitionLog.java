@@ -123,6 +123,15 @@ public final class PartitionLog implements Closeable {
                 .reduce(0L, Math::max);
     }
 
+    /**
+     * Durably adds a segment after the last intact batch of a log, which sees it when it is opened again. A file of that name has no intact
+     * batch, and is replaced.
+     */
+    public static void addSegment(Disk disk, Path directory, long baseOffset, List<ByteBuffer> batches)
+            throws IOException {
+        disk.replace(new SegmentFiles(directory, baseOffset).log(), batches);
+    }
+
     /** Forces the segments of a log that is not open, which a killed process may have left in the page cache. */
     public static void forceFiles(Disk disk, Path directory) throws IOException {
         for (String name : disk.list(directory)) {

@@ -2,6 +2,7 @@ package io.raftlog.partition;
 
 import com.google.common.collect.Range;
 import io.raftlog.log.BatchMissingException;
+import io.raftlog.log.IntactBatches;
 import io.raftlog.log.OffsetDeletedException;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.disk.CorruptLogException;
@@ -18,9 +19,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -126,6 +131,33 @@ final class PartitionFiles implements ReplicaFiles {
         files.writes().restore(append, bytes.get(), damage);
         lastTerm = append.term();
         return true;
+    }
+
+    @Override
+    public void restoreBehindGap(List<Journaled> entries) throws IOException {
+        long end = log.endOffset();
+        if (IntactBatches.read(log.disk(), log.directory(), end, Long.MAX_VALUE)
+                .batches()
+                .hasRemaining()) {
+            return;
+        }
+        // Each run without a gap becomes a segment, by its base offset.
+        NavigableMap<Long, List<ByteBuffer>> runs = new TreeMap<>();
+        for (Journaled entry : entries) {
+            if (PartitionLogCommandCodec.decode(entry.command()) instanceof AppendBatches append
+                    && append.baseOffset() >= end
+                    && mismatch(log, append, entry.data().duplicate()).isEmpty()) {
+                if (runs.isEmpty() || append.baseOffset() > end) {
+                    runs.put(append.baseOffset(), new ArrayList<>());
+                }
+                runs.lastEntry().getValue().add(entry.data());
+                end = append.nextOffset();
+            }
+        }
+        for (Map.Entry<Long, List<ByteBuffer>> run : runs.entrySet()) {
+            PartitionLog.addSegment(log.disk(), log.directory(), run.getKey(), run.getValue());
+            LOG.warn("{} gets the batches from offset {} on from a damaged journal", log.directory(), run.getKey());
+        }
     }
 
     @Override

@@ -54,6 +54,17 @@ public interface ReplicaFiles {
         return false;
     }
 
+    /**
+     * Durably stores the data of entries that follow a lost one, unless the files have any data from there on. The gap then shows as
+     * damage. Only for a quarantined replica, whose files must be opened again afterwards.
+     *
+     * @param entries in the order of their log, and all of one term. Further ones may be missing in between
+     */
+    default void restoreBehindGap(List<Journaled> entries) throws IOException {}
+
+    /** An entry's command, and its intact data. */
+    record Journaled(ByteBuffer command, ByteBuffer data) {}
+
     /** A command that was rebuilt from its data, which has {@code dataBytes}. */
     record Rebuilt(long term, ByteBuffer command, int dataBytes) {}
 

@@ -126,6 +126,18 @@ class KnownHistoriesTest {
             new Step.DamageFiles(Set.of(1), Step.FileKind.JOURNAL, true, Step.Harm.FLIP_BIT, Step.Moment.KILLED),
             new Step.Stop(Set.of(1), Step.Ending.POWER_CUT, true));
 
+    /** Only the journal has the records behind the damaged one. The seed decides where the bit is. */
+    private static History powerCutWithDamagedJournal(long seed) {
+        return new History(
+                seed,
+                new History.Setup(1, DAILY, 30_000),
+                new Step.Write(0, 10, 3_000),
+                new Step.Pause(2_500),
+                new Step.DamageFiles(
+                        Set.of(1), Step.FileKind.JOURNAL, true, Step.Harm.FLIP_BIT, Step.Moment.BEHIND_CACHE),
+                new Step.Stop(Set.of(1), Step.Ending.POWER_CUT, true));
+    }
+
     /** The journal has the only durable copy of the last records, and the start cannot replay it. */
     private static History powerCutWithDamaged(long seed, Step.FileKind kind) {
         return new History(
@@ -154,6 +166,7 @@ class KnownHistoriesTest {
                         powerCutWithDamaged(-6, Step.FileKind.SAVED_LOG),
                         TIERED_WITHOUT_ANY_CHECKPOINT,
                         POWER_CUT_IN_QUARANTINE,
+                        powerCutWithDamagedJournal(-17),
                         TWO_VOTERS_WITHOUT_METADATA,
                         DAMAGED_CHECKPOINT_AND_LAST_BATCH,
                         Histories.of(28),

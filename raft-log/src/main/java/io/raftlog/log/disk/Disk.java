@@ -21,10 +21,15 @@ public interface Disk {
 
     /** Replaces a file's content; durable when this returns. After a failure the file has the old or the new content. */
     default void replace(Path file, ByteBuffer content) throws IOException {
+        replace(file, List.of(content));
+    }
+
+    /** Like {@link #replace(Path, ByteBuffer)}, with the buffers one after the other. */
+    default void replace(Path file, List<ByteBuffer> content) throws IOException {
         Path temporary = temporary(file);
         delete(temporary);
         try (DiskFile created = create(temporary)) {
-            created.write(List.of(content), 0);
+            created.write(content, 0);
             created.force();
         }
         rename(temporary, file);

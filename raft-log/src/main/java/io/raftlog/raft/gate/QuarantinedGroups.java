@@ -98,9 +98,13 @@ final class QuarantinedGroups {
      * continues without some of their records.
      */
     Path keepUnreplayed(UUID groupId, Path journals) throws IOException {
-        Path kept = StartGate.journalsIn(quarantineDirectory.resolve(groupId + "-unreplayed"));
-        link(journals, kept);
-        return kept;
+        link(journals, unreplayed(groupId));
+        return unreplayed(groupId);
+    }
+
+    /** The directory of {@link #keepUnreplayed}, which need not exist. */
+    Path unreplayed(UUID groupId) {
+        return StartGate.journalsIn(quarantineDirectory.resolve(groupId + "-unreplayed"));
     }
 
     private void link(Path journals, Path kept) throws IOException {

@@ -237,6 +237,26 @@ public final class StartGate implements AutoCloseable {
         }
     }
 
+    /** Whether a replay has left records of a group behind a damaged one. */
+    public boolean hasUnreplayed(UUID groupId) {
+        return disk.isDirectory(quarantineDirectory.unreplayed(groupId));
+    }
+
+    /** Stores the data of those records in the files of the quarantined group, so that a recovery loses only the damaged ones. Idempotent. */
+    public void restoreUnreplayed(UUID groupId, Optional<ReplicaFiles> files, EntryPosition checkpoint)
+            throws IOException {
+        Optional<SavedLog> saved = SalvagedLog.savedIn(disk, quarantineDirectory.log(groupId));
+        if (saved.isPresent() && files.isPresent()) {
+            EntryPosition last = saved.get().entries().stream()
+                    .map(entry -> new EntryPosition(entry.getTerm(), entry.getIndex()))
+                    .filter(entry -> entry.index() > checkpoint.index())
+                    .reduce(checkpoint, (earlier, later) -> later);
+            var kept = new JournalRecovery(disk, quarantineDirectory.unreplayed(groupId));
+            kept.read(Map.of(saved.get().id(), 0L));
+            kept.restoreUnreplayed(saved.get().id(), last, files.get());
+        }
+    }
+
     /** The records after a damaged one cannot be replayed, but may be the last copies of acknowledged batches. */
     private void keepUnreplayed(UUID groupId, Recovered recovered, Path journals) throws IOException {
         if (!disk.list(journals).isEmpty()

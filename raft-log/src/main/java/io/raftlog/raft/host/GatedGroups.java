@@ -128,6 +128,15 @@ final class GatedGroups implements AutoCloseable {
                     replaying.closed();
                 }
             }
+            if (gate.hasUnreplayed(groupId)) {
+                ReplicatedStateMachine restoring = machineOf(groupId);
+                try {
+                    gate.restoreUnreplayed(
+                            groupId, restoring.files(), restoredOf(restoring).last());
+                } finally {
+                    restoring.closed();
+                }
+            }
             ReplicatedStateMachine machine = machineOf(groupId);
             try {
                 return gate.readQuarantined(

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -208,6 +209,28 @@ public final class JournalRecovery {
         long sequence = later.isEmpty() ? saved.sequence() : later.lastKey();
         return new Recovered(
                 new SavedLog(saved.id(), sequence, saved.startIndex(), entries, saved.members()), intact, damage);
+    }
+
+    /**
+     * Gives the files the intact data of a log's entries that could not be replayed, because one before them is damaged. Only those of
+     * the last term are taken, because a missing record may have truncated the others.
+     *
+     * @param last the last entry that the replica has without them
+     */
+    public void restoreUnreplayed(long logId, EntryPosition last, ReplicaFiles files) throws IOException {
+        Collection<Found> all =
+                records.getOrDefault(logId, Collections.emptyNavigableMap()).values();
+        long lastTerm = all.stream().mapToLong(found -> found.entry().getTerm()).reduce(last.term(), Math::max);
+        var unreplayed = new TreeMap<Long, Found>();
+        all.stream()
+                .filter(found ->
+                        found.entry().getTerm() == lastTerm && found.entry().getIndex() > last.index())
+                .forEach(found -> unreplayed.put(found.entry().getIndex(), found));
+        List<ReplicaFiles.Journaled> intact = new ArrayList<>();
+        for (Found found : unreplayed.values()) {
+            dataOf(found).ifPresent(data -> intact.add(new ReplicaFiles.Journaled(commandOf(found.entry()), data)));
+        }
+        files.restoreBehindGap(intact);
     }
 
     /** Applies records to {@code entries}, and notes each entry's record in {@code sources}. Returns the last sequence. */
