@@ -4,6 +4,7 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
 import io.raftlog.raft.QuarantinedCopy;
+import io.raftlog.raft.ReplicaFiles;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.gate.DurableMark;
@@ -37,6 +38,22 @@ final class GatedGroups implements AutoCloseable {
 
     /** A state machine that passed the start gate, together with its durable mark. */
     record Admitted(ReplicatedStateMachine machine, DurableMark mark) {}
+
+    /** A state machine that is opened only for its files. */
+    private record OpenReplica(ReplicatedStateMachine machine) implements AutoCloseable {
+        Optional<ReplicaFiles> files() {
+            return machine.files();
+        }
+
+        EntryPosition checkpoint() {
+            return restoredOf(machine).last();
+        }
+
+        @Override
+        public void close() {
+            machine.closed();
+        }
+    }
 
     private GatedGroups(StartGate gate, Function<UUID, ReplicatedStateMachine> machines) {
         this.gate = gate;
@@ -119,30 +136,19 @@ final class GatedGroups implements AutoCloseable {
 
     private Optional<QuarantinedCopy> readQuarantined(UUID groupId) throws IOException {
         try {
+            // The first two steps change the files, so each step opens them again.
             if (gate.hasKeptJournal(groupId)) {
-                ReplicatedStateMachine replaying = machineOf(groupId);
-                try {
-                    gate.replayKeptJournal(
-                            groupId, replaying.files(), restoredOf(replaying).last());
-                } finally {
-                    replaying.closed();
+                try (var replica = new OpenReplica(machineOf(groupId))) {
+                    gate.replayKeptJournal(groupId, replica.files(), replica.checkpoint());
                 }
             }
             if (gate.hasUnreplayed(groupId)) {
-                ReplicatedStateMachine restoring = machineOf(groupId);
-                try {
-                    gate.restoreUnreplayed(
-                            groupId, restoring.files(), restoredOf(restoring).last());
-                } finally {
-                    restoring.closed();
+                try (var replica = new OpenReplica(machineOf(groupId))) {
+                    gate.restoreUnreplayed(groupId, replica.files(), replica.checkpoint());
                 }
             }
-            ReplicatedStateMachine machine = machineOf(groupId);
-            try {
-                return gate.readQuarantined(
-                        groupId, machine.files(), restoredOf(machine).last());
-            } finally {
-                machine.closed();
+            try (var replica = new OpenReplica(machineOf(groupId))) {
+                return gate.readQuarantined(groupId, replica.files(), replica.checkpoint());
             }
         } catch (CorruptLogException unusable) {
             return Optional.empty();
@@ -158,11 +164,8 @@ final class GatedGroups implements AutoCloseable {
     /** See {@link StartGate#reinstate}. */
     synchronized boolean reinstate(UUID groupId, long term, List<LogEntryProto> entries) throws IOException {
         copies.remove(groupId);
-        ReplicatedStateMachine machine = machineOf(groupId);
-        try {
-            return gate.reinstate(groupId, machine.files(), restoredOf(machine).last(), term, entries);
-        } finally {
-            machine.closed();
+        try (var replica = new OpenReplica(machineOf(groupId))) {
+            return gate.reinstate(groupId, replica.files(), replica.checkpoint(), term, entries);
         }
     }
 
