@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Downloads parts and indexes on its own threads, and keeps them until they are read. It uses no disk, so it works on a full one. Its
- * references are soft, so it only takes heap that is free. Downloads in progress hold up to {@link #MAX_IN_FLIGHT_BYTES}.
+ * references are soft, so it only takes heap that is free. Downloads in progress hold up to a quarter of the capacity, or the largest batch.
  *
  * <p>A download is admitted only if there is room for its result. So many readers slow each other down, but do not evict what another
  * is about to read.
@@ -31,9 +31,6 @@ public final class RemoteCache implements AutoCloseable {
     /** A reader gets an error if a download takes longer. The download continues, and a later read finds it. */
     public static final Duration SLOW = Duration.ofSeconds(5);
 
-    static final int THREADS = 16;
-
-    private static final int MAX_IN_FLIGHT_BYTES = RecordBatch.MAX_BYTES;
     private static final long MAX_CAPACITY = 256 << 20;
 
     /** A failure is reported for this long, before the download is tried again. */
@@ -67,18 +64,13 @@ public final class RemoteCache implements AutoCloseable {
     private final long capacity;
     private final long bytesPerSecond;
     private final LongSupplier nanoTime;
-    private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            1,
-            TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(),
-            DaemonThreads.numbered("raftlog-downloads"));
-    private final Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT_BYTES, true);
+    private final int maxInFlightBytes;
+    private final Semaphore inFlight;
+    private final ThreadPoolExecutor threads;
     private final LongAdder downloadedBytes = new LongAdder();
 
     // These fields are guarded by this.
-    private final Map<Object, Entry> entries = new LinkedHashMap<>(THREADS, 0.75f, /* accessOrder= */ true);
+    private final Map<Object, Entry> entries = new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
     private long usedBytes;
     private long unconsumedBytes;
 
@@ -95,7 +87,26 @@ public final class RemoteCache implements AutoCloseable {
         this.bytesPerSecond = bytesPerSecond;
         this.nanoTime = nanoTime;
         this.notBeforeNanos = nanoTime.getAsLong();
+        this.maxInFlightBytes = (int) Math.max(RecordBatch.MAX_BYTES, capacity / 4);
+        this.inFlight = new Semaphore(maxInFlightBytes, true);
+        this.threads = new ThreadPoolExecutor(
+                maxInFlightParts(),
+                maxInFlightParts(),
+                1,
+                TimeUnit.MINUTES,
+                new LinkedBlockingQueue<>(),
+                DaemonThreads.numbered("raftlog-downloads"));
         threads.allowCoreThreadTimeOut(true);
+    }
+
+    /** The number of parts of 1 MiB that can be downloaded at once. */
+    int maxInFlightParts() {
+        return maxInFlightBytes >> 20;
+    }
+
+    /** Whether a download has been started, and its result is not yet evicted. */
+    synchronized boolean contains(Object key) {
+        return current(key) != null;
     }
 
     /**
@@ -179,7 +190,7 @@ public final class RemoteCache implements AutoCloseable {
         entry.ready.completeOnTimeout(null, SLOW.toMillis(), TimeUnit.MILLISECONDS);
         resize(entry, bytes);
         entries.put(key, entry);
-        threads.execute(() -> run(entry, Math.min(bytes, MAX_IN_FLIGHT_BYTES), download));
+        threads.execute(() -> run(entry, Math.min(bytes, maxInFlightBytes), download));
         return entry;
     }
 

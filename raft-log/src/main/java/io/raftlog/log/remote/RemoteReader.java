@@ -1,5 +1,6 @@
 package io.raftlog.log.remote;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import io.raftlog.log.AbortedTransaction;
 import io.raftlog.log.CommittedBatches;
@@ -21,6 +22,9 @@ import java.util.Optional;
 public record RemoteReader(RemoteLog log, RemoteSegments segments) {
     /** The assumed heap bytes of an index that is not downloaded yet. */
     private static final int INDEX_BYTES = 8 << 10;
+
+    /** The read-ahead grows by this much with each part that is read, so that a short read does not download all that a replay would. */
+    private static final int MAX_STARTS_PER_PART = 8;
 
     /** @param position of a part; -1 for the index */
     private record Key(RemoteLog log, RemoteSegment segment, int position) {}
@@ -66,22 +70,25 @@ public record RemoteReader(RemoteLog log, RemoteSegments segments) {
         return new CommittedBatches(StoredBatches.inMemory(found), index.abortedIn(offset, next));
     }
 
-    /** Starts to download the parts from an offset on, as many as there are threads. */
+    /**
+     * Starts to download the parts from an offset on, up to as many as can be in flight. The index of the segment after those is downloaded
+     * too, or the pipeline would run empty for a round trip at each segment.
+     */
     private void readAhead(long from, long to) {
-        int left = RemoteCache.THREADS;
+        RemoteCache cache = log.cache();
+        int left = cache.maxInFlightParts();
+        int starts = MAX_STARTS_PER_PART;
         for (RemoteSegment segment : segments.within(from, to)) {
-            if (left <= 0
-                    || !log.cache().prefetch(new Key(log, segment, -1), INDEX_BYTES, () -> log.readIndex(segment))) {
+            if (!cache.prefetch(new Key(log, segment, -1), INDEX_BYTES, () -> log.readIndex(segment)) || left <= 0) {
                 return;
             }
             try {
-                for (RemoteIndex.Part part : index(segment).within(from, to)) {
-                    if (left-- <= 0
-                            || !log.cache()
-                                    .prefetch(
-                                            new Key(log, segment, part.position()),
-                                            part.sizeBytes(),
-                                            () -> log.readPart(segment, part))) {
+                for (RemoteIndex.Part part : Iterables.limit(index(segment).within(from, to), left)) {
+                    var key = new Key(log, segment, part.position());
+                    left--;
+                    if (!cache.contains(key)
+                            && (starts-- == 0
+                                    || !cache.prefetch(key, part.sizeBytes(), () -> log.readPart(segment, part)))) {
                         return;
                     }
                 }
