@@ -3,14 +3,17 @@ package io.raftlog.fault;
 import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.fault.system.SystemTool;
 import io.raftlog.objectstore.DirectoryStore;
 import io.raftlog.objectstore.ObjectStore;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -24,7 +27,8 @@ import java.util.function.Consumer;
 
 /**
  * Keeps disturbing the directory that a local cluster uses as its bucket, independently of the faults of the nodes. The bucket is down for
- * some seconds, or objects have a flipped bit or are missing for that long. Each fault is undone, because the bucket may have the only copy.
+ * some seconds, or for that long objects have a flipped bit, are missing, or hang their readers.
+ * Each fault is undone, because the bucket may have the only copy.
  *
  * <p>Thread-safe. The faults run on a thread of their own until {@link #close}.
  */
@@ -55,11 +59,11 @@ public final class BucketFaults implements Closeable {
     private void run(long endNanos) {
         try {
             while (pass(MAX_PAUSE_MS) && System.nanoTime() - endNanos < 0) {
-                int kind = random.nextInt(3);
-                if (kind == 0) {
-                    takeDown();
-                } else {
-                    damage(/* flips= */ kind == 1);
+                switch (random.nextInt(4)) {
+                    case 0 -> takeDown();
+                    case 1 -> freeze();
+                    case 2 -> damage(/* flips= */ true);
+                    default -> damage(/* flips= */ false);
                 }
             }
         } catch (IOException e) {
@@ -85,6 +89,27 @@ public final class BucketFaults implements Closeable {
         }
     }
 
+    /** Puts a named pipe in the place of objects. Opening it blocks, and cannot be interrupted, as on a file server that hangs. */
+    private void freeze() throws IOException {
+        Path pipe = bucket.resolveSibling("bucket.pipe");
+        SystemTool.run("mkfifo", pipe.toString());
+        Map<Path, byte[]> originals = new HashMap<>();
+        try {
+            for (Path file : newestObjects()) {
+                originals.put(file, Files.readAllBytes(file));
+                Files.move(Files.createLink(away, pipe), file, StandardCopyOption.ATOMIC_MOVE);
+            }
+            progress.accept(originals.size() + " objects of the bucket frozen");
+            pass(MAX_FAULT_MS);
+        } finally {
+            restore(originals);
+            // This releases the readers, whose reads then fail.
+            FileChannel.open(pipe, StandardOpenOption.READ, StandardOpenOption.WRITE)
+                    .close();
+            Files.delete(pipe);
+        }
+    }
+
     private void damage(boolean flips) throws IOException {
         Map<Path, byte[]> originals = new HashMap<>();
         try {
@@ -101,9 +126,13 @@ public final class BucketFaults implements Closeable {
             progress.accept(originals.size() + " objects of the bucket " + (flips ? "with a flipped bit" : "missing"));
             pass(MAX_FAULT_MS);
         } finally {
-            for (Map.Entry<Path, byte[]> original : originals.entrySet()) {
-                replace(original.getKey(), original.getValue());
-            }
+            restore(originals);
+        }
+    }
+
+    private void restore(Map<Path, byte[]> originals) throws IOException {
+        for (Map.Entry<Path, byte[]> original : originals.entrySet()) {
+            replace(original.getKey(), original.getValue());
         }
     }
 
