@@ -161,7 +161,9 @@ class BucketBackupTest {
             assertThat(run("raftlog consume scans -e | cksum; raftlog topic delete scans --yes >/dev/null"))
                     .isEqualTo(records);
         }
-        assertThat(objects("large/")).as("two manifests and three files").hasSize(5);
+        assertThat(objects("large/"))
+                .as("two manifests, three files, and the pin of the restore")
+                .hasSize(6);
         assertThat(folder.resolve("tmp")).isDirectoryNotContaining("glob:**/raftlog-backup*");
     }
 

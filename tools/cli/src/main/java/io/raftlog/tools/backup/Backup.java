@@ -35,7 +35,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 
@@ -111,17 +110,10 @@ public final class Backup {
         backup.requireFiles();
         Refusals refusals = new Refusals();
         List<Callable<Void>> tasks = new ArrayList<>();
-        for (Topic topic : backup.manifest().topics()) {
-            for (Partition partition : topic.partitions()) {
-                PartitionFiles files = backup.files(topic, partition.partition());
-                partition
-                        .files()
-                        .forEach(file -> tasks.add(() -> {
-                            verify(files, file, refusals, onRead);
-                            return null;
-                        }));
-            }
-        }
+        backup.forEachFile((topic, partition, files, file) -> tasks.add(() -> {
+            verify(files, file, refusals, onRead);
+            return null;
+        }));
         Workers.run(tasks);
         refusals.throwIfAny("the backup " + backup.location() + " cannot be restored as a whole");
     }
@@ -137,39 +129,6 @@ public final class Backup {
             }
             onRead.accept(batch.sizeInBytes());
         });
-    }
-
-    /**
-     * Returns the backups that a new one makes obsolete, after checking that it has all its files. Only older backups of the same cluster and
-     * the same scope count, so that a backup of one topic, or one without users, displaces no complete one.
-     *
-     * @param kept the number of backups to keep, including the new one
-     * @param warnings gets the backups that are spared
-     */
-    public static List<StoredBackup> obsolete(
-            BackupStore store, StoredBackup newest, int kept, Consumer<String> warnings) throws IOException {
-        newest.requireFiles();
-        Manifest successor = newest.manifest();
-        Set<UUID> topicIds = successor.topics().stream().map(Topic::id).collect(Collectors.toSet());
-        List<StoredBackup> older = new ArrayList<>();
-        for (StoredBackup backup : store.list()) {
-            Manifest other = backup.manifest();
-            if (!other.begun().isBefore(successor.begun())
-                    || !other.clusterId().equals(successor.clusterId())
-                    || !other.selection().equals(successor.selection())
-                    || other.access().isPresent() != successor.access().isPresent()) {
-                continue;
-            }
-            // The replacement of a lost cluster often has its id, but never the ids of its topics.
-            if (other.topics().isEmpty()
-                    || other.topics().stream().map(Topic::id).anyMatch(topicIds::contains)) {
-                older.add(backup);
-            } else {
-                warnings.accept("kept " + backup.location()
-                        + ", because the cluster has none of its topics; delete it yourself once it is not needed");
-            }
-        }
-        return older.stream().skip(kept - 1L).toList();
     }
 
     private StoredBackup run(Optional<AccessCopy> access) throws Exception {

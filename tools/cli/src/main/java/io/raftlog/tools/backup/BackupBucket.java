@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  *   backups/NAME.active         the lease of a running backup
  *   backups/NAME.incomplete     its checkpoint
  *   backups/NAME.json           the manifest, which is written last
+ *   backups/NAME.pinned         the lease of a restore, which also covers a later restore --continue
  *   records/NAME/TOPIC_ID/PARTITION/OFFSET.log
  * </pre>
  *
@@ -56,12 +58,15 @@ public final class BackupBucket implements BackupStore {
 
     private static final String CHECKPOINT = ".incomplete";
     private static final String MANIFEST = ".json";
+    private static final String PIN = ".pinned";
     private static final Pattern BACKUP_KEY = Pattern.compile(BACKUPS + NAME + "\\.(active|incomplete|json)");
     private static final Pattern RECORD_KEY = Pattern.compile(RECORDS + NAME + "/[0-9a-f-]{36}/\\d+/\\d{20}\\.log");
     private static final Pattern MANIFEST_URL = Pattern.compile("(.*)/(" + BACKUPS + NAME + "\\.json)");
 
     /** Each checkpoint renews the lease. A backup gives up after half of this, so that clocks need not agree. */
     static final Duration LEASE_DURATION = Duration.ofDays(1);
+
+    private static final Duration PIN_RENEWAL_INTERVAL = Duration.ofHours(1);
 
     /** A file is staged on the local disk, and uploaded in one request. */
     private static final long MAX_FILE_BYTES = 64 << 20;
@@ -74,6 +79,7 @@ public final class BackupBucket implements BackupStore {
     private final ObjectStore store;
     private final Optional<String> namedManifest;
     private final InstantSource clock;
+    private volatile @Nullable Pin pin;
 
     private BackupBucket(ObjectStore store, Optional<String> namedManifest, InstantSource clock) {
         this.store = store;
@@ -160,17 +166,35 @@ public final class BackupBucket implements BackupStore {
     }
 
     @Override
+    public void pin(StoredBackup backup, Consumer<String> warnings) {
+        var created = new Pin(keyOf(backup, PIN), warnings);
+        created.renewIfDue();
+        pin = created;
+    }
+
+    @Override
+    public boolean isPinned(StoredBackup backup) throws IOException {
+        return store.list(keyOf(backup, PIN)).values().stream().anyMatch(this::isLive);
+    }
+
+    private boolean isLive(Metadata lease) {
+        return lease.modified().isAfter(clock.instant().minus(LEASE_DURATION));
+    }
+
+    private static String keyOf(StoredBackup backup, String suffix) {
+        String url = backup.location();
+        return url.substring(url.lastIndexOf(BACKUPS), url.length() - MANIFEST.length()) + suffix;
+    }
+
+    @Override
     public Optional<String> delete(List<StoredBackup> backups) throws Exception {
-        Set<String> urls = new HashSet<>();
-        backups.forEach(backup -> urls.add(backup.location()));
-        deleteAll(newestFirst(catalog(), MANIFEST).stream()
-                .filter(key -> urls.contains(store.urlOf(key)))
-                .toList());
+        for (String suffix : List.of(PIN, MANIFEST)) {
+            deleteAll(backups.stream().map(backup -> keyOf(backup, suffix)).toList());
+        }
 
         NavigableMap<String, Metadata> catalog = catalog();
-        Instant expired = clock.instant().minus(LEASE_DURATION);
         for (Map.Entry<String, Metadata> object : catalog.entrySet()) {
-            if (object.getKey().endsWith(LEASE) && object.getValue().modified().isAfter(expired)) {
+            if (object.getKey().endsWith(LEASE) && isLive(object.getValue())) {
                 return Optional.of("the backup of " + store.urlOf(object.getKey())
                         + " is running, or was killed less than a day ago");
             }
@@ -229,6 +253,30 @@ public final class BackupBucket implements BackupStore {
         return store.urlOf("");
     }
 
+    /** The lease of a restore. Reading a file renews it. */
+    private final class Pin {
+        private final String key;
+        private final Consumer<String> warnings;
+        private Instant due = Instant.MIN;
+
+        Pin(String key, Consumer<String> warnings) {
+            this.key = key;
+            this.warnings = warnings;
+        }
+
+        synchronized void renewIfDue() {
+            Instant now = clock.instant();
+            if (now.isAfter(due)) {
+                due = now.plus(PIN_RENEWAL_INTERVAL);
+                try {
+                    store.put(key, ByteSource.empty());
+                } catch (IOException e) {
+                    warnings.accept(CANNOT_PIN + e.getMessage());
+                }
+            }
+        }
+    }
+
     /** The sizes of all record files, from one listing at the first use. That takes a request for 1,000 files, not for each. */
     private final class Sizes {
         private @Nullable Map<String, Metadata> listed;
@@ -265,6 +313,7 @@ public final class BackupBucket implements BackupStore {
 
         @Override
         public InputStream open(RecordFile file, long position) throws IOException {
+            Optional.ofNullable(pin).ifPresent(Pin::renewIfDue);
             return store.get(keyOf(topic, partition, file), position);
         }
     }

@@ -17,6 +17,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,9 +25,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The folder that holds the backups of a cluster. Each backup is a self-contained subfolder that is named after its
@@ -48,6 +51,7 @@ public final class BackupFolder implements BackupStore {
     private record Previous(Path folder, Manifest manifest) {}
 
     private final Path folder;
+    private volatile @Nullable FileChannel pinned;
 
     /** @param folder a backup, or a folder of backups */
     public BackupFolder(Path folder) {
@@ -205,6 +209,26 @@ public final class BackupFolder implements BackupStore {
                 backup.toString(), manifest, (topic, partition) -> new Directory(of(backup, topic.name(), partition)));
     }
 
+    /** Takes a shared lock on the manifest, which also works on a read-only volume. */
+    @Override
+    public void pin(StoredBackup backup, Consumer<String> warnings) throws IOException {
+        FileChannel manifest = FileChannel.open(child(Path.of(backup.location()), MANIFEST));
+        pinned = manifest;
+        try {
+            manifest.lock(0, Long.MAX_VALUE, /* shared= */ true);
+        } catch (IOException e) {
+            warnings.accept(CANNOT_PIN + e.getMessage());
+        }
+    }
+
+    @Override
+    public boolean isPinned(StoredBackup backup) throws IOException {
+        try (FileChannel manifest =
+                FileChannel.open(child(Path.of(backup.location()), MANIFEST), StandardOpenOption.WRITE)) {
+            return !tryLock(manifest);
+        }
+    }
+
     @Override
     public Optional<String> delete(List<StoredBackup> backups) throws IOException {
         try (FileChannel lock = lock()) {
@@ -253,7 +277,11 @@ public final class BackupFolder implements BackupStore {
     }
 
     @Override
-    public void close() {}
+    public void close() throws IOException {
+        if (pinned != null) {
+            pinned.close();
+        }
+    }
 
     @Override
     public String toString() {
@@ -270,6 +298,15 @@ public final class BackupFolder implements BackupStore {
         @Override
         public String locationOf(RecordFile file) {
             return directory.resolve(file.name()).toString();
+        }
+
+        @Override
+        public Object fileKey(RecordFile file) throws IOException {
+            Path path = directory.resolve(file.name());
+            Object inode = Files.exists(path)
+                    ? Files.readAttributes(path, BasicFileAttributes.class).fileKey()
+                    : null;
+            return inode == null ? path : inode;
         }
 
         @Override

@@ -8,6 +8,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * A place that holds backups: a {@link BackupFolder} or a {@link BackupBucket}. Its {@code toString} is its location. A backup is named after
@@ -18,6 +19,9 @@ import java.util.Set;
 public interface BackupStore extends AutoCloseable {
     /** The regular expression of a backup's name. It is strict, so that a user's files are never mistaken for a backup and deleted. */
     String NAME = "\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\d\\.\\d{3}Z";
+
+    /** The beginning of the warning of {@link #pin}. */
+    String CANNOT_PIN = "a backup with --keep may delete this one during the restore, because it cannot be pinned: ";
 
     static String nameOf(Instant begun) {
         return DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS'Z'").format(begun.atOffset(ZoneOffset.UTC));
@@ -33,6 +37,16 @@ public interface BackupStore extends AutoCloseable {
     NewBackup begin(Instant now, Set<String> selection) throws IOException;
 
     /**
+     * Tells other processes that a restore reads this backup, at least until this store is closed. Call it once at most.
+     *
+     * @param warnings gets the reason if that fails, as with credentials that may only read
+     */
+    void pin(StoredBackup backup, Consumer<String> warnings) throws IOException;
+
+    /** Whether a restore may be reading a backup of {@link #list}. */
+    boolean isPinned(StoredBackup backup) throws IOException;
+
+    /**
      * Deletes backups of {@link #list}, and the files that no other backup has. It can be interrupted at any point, and harms no running
      * backup.
      *
@@ -41,5 +55,5 @@ public interface BackupStore extends AutoCloseable {
     Optional<String> delete(List<StoredBackup> backups) throws Exception;
 
     @Override
-    void close();
+    void close() throws IOException;
 }

@@ -10,6 +10,11 @@ interface PartitionFiles {
     /** The file's path or URL, for messages. */
     String locationOf(RecordFile file);
 
+    /** An object that is equal for two backups only if they share the stored file. */
+    default Object fileKey(RecordFile file) throws IOException {
+        return locationOf(file);
+    }
+
     /** The size of the stored file; empty if it is missing. */
     OptionalLong bytesOf(RecordFile file) throws IOException;
 

@@ -49,21 +49,30 @@ public final class StoredBackup {
         return new StoredBackup(location, id, manifest.only(topics), files);
     }
 
-    /** Throws if a record file is missing or has another size. It reads no records. */
-    void requireFiles() throws IOException {
+    interface FileVisitor {
+        void visit(Topic topic, int partition, PartitionFiles files, RecordFile file) throws IOException;
+    }
+
+    void forEachFile(FileVisitor visitor) throws IOException {
         for (Topic topic : manifest.topics()) {
             for (Partition partition : topic.partitions()) {
                 PartitionFiles stored = files(topic, partition.partition());
                 for (RecordFile file : partition.files()) {
-                    OptionalLong bytes = stored.bytesOf(file);
-                    if (!bytes.equals(OptionalLong.of(file.bytes()))) {
-                        String fault = bytes.isEmpty()
-                                ? " is missing"
-                                : " has " + bytes.getAsLong() + " bytes, not " + file.bytes();
-                        throw CommandFailure.failed(stored.locationOf(file) + fault, "use another backup");
-                    }
+                    visitor.visit(topic, partition.partition(), stored, file);
                 }
             }
         }
+    }
+
+    /** Throws if a record file is missing or has another size. It reads no records. */
+    void requireFiles() throws IOException {
+        forEachFile((topic, partition, stored, file) -> {
+            OptionalLong bytes = stored.bytesOf(file);
+            if (!bytes.equals(OptionalLong.of(file.bytes()))) {
+                String fault =
+                        bytes.isEmpty() ? " is missing" : " has " + bytes.getAsLong() + " bytes, not " + file.bytes();
+                throw CommandFailure.failed(stored.locationOf(file) + fault, "use another backup");
+            }
+        });
     }
 }

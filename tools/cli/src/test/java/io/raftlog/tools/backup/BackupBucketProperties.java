@@ -115,7 +115,7 @@ class BackupBucketProperties {
             boolean step() throws Exception {
                 if (complete != null) {
                     try {
-                        bucket.delete(Backup.obsolete(bucket, complete, 1, line -> {}));
+                        bucket.delete(Pruning.obsolete(bucket, complete, 1, line -> {}));
                     } catch (CommandFailure lacksFiles) {
                         assertThat(objects)
                                 .as("a newer backup has displaced this one")

@@ -188,7 +188,7 @@ class BackupFolderTest {
         Path kept = complete(NOON.plusSeconds(2), topic(ID, false));
         Path newest = complete(NOON.plusSeconds(3), topic(ID, false));
 
-        assertThat(store().delete(Backup.obsolete(store(), store().find(), 2, line -> {})))
+        assertThat(store().delete(Pruning.obsolete(store(), store().find(), 2, line -> {})))
                 .isEmpty();
 
         assertThat(List.of(renamed, kept, newest)).allMatch(Files::isDirectory);
@@ -201,7 +201,7 @@ class BackupFolderTest {
         complete(LATER, topic(UUID.randomUUID(), false));
         List<String> warnings = new ArrayList<>();
 
-        assertThat(Backup.obsolete(store(), store().find(), 1, warnings::add)).isEmpty();
+        assertThat(Pruning.obsolete(store(), store().find(), 1, warnings::add)).isEmpty();
         assertThat(warnings).singleElement().asString().startsWith("kept " + lost);
     }
 
@@ -211,7 +211,7 @@ class BackupFolderTest {
         Files.delete(BackupFolder.of(complete(LATER, topic(ID, false, FIRST)), "orders", 0)
                 .resolve(FIRST.name()));
 
-        assertThatThrownBy(() -> Backup.obsolete(store(), store().find(), 1, line -> {}))
+        assertThatThrownBy(() -> Pruning.obsolete(store(), store().find(), 1, line -> {}))
                 .hasMessageEndingWith("is missing");
     }
 

@@ -11,6 +11,7 @@ import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.backup.Backup;
 import io.raftlog.tools.backup.BackupStore;
 import io.raftlog.tools.backup.Manifest;
+import io.raftlog.tools.backup.Pruning;
 import io.raftlog.tools.backup.StoredBackup;
 import io.raftlog.tools.cli.command.Progress;
 import io.raftlog.tools.cli.command.Size;
@@ -20,7 +21,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -113,7 +113,7 @@ public final class BackupCommand extends Subcommand {
                 StoredBackup backup = backUp(store);
                 print("backed up", backup);
                 if (keep != null) {
-                    prune(store, Backup.obsolete(store, backup, keep, this::say));
+                    Pruning.prune(store, backup, keep, this::say);
                 }
             }
         } else if (action.verify != null) {
@@ -155,12 +155,6 @@ public final class BackupCommand extends Subcommand {
             Backup.verify(backup, batch -> progress.at(read.addAndGet(batch)));
         }
         print("valid", backup);
-    }
-
-    private void prune(BackupStore store, List<StoredBackup> obsolete) throws Exception {
-        Optional<String> deferred = store.delete(obsolete);
-        obsolete.forEach(backup -> say("deleted " + backup.location()));
-        deferred.ifPresent(reason -> say("unused files stay until a later backup with --keep: " + reason));
     }
 
     private StoredBackup backUp(BackupStore store) throws Exception {

@@ -162,7 +162,11 @@ public final class RestoreCommand extends ChangingSubcommand {
             throw CommandFailure.usage("--topic-id and --generation need --tiered");
         } else {
             try (BackupStore store = bucket.open(location, stdio())) {
-                restore(store.toString(), store.find());
+                StoredBackup backup = store.find();
+                if (apply) {
+                    store.pin(backup, this::say);
+                }
+                restore(store.toString(), backup);
             }
         }
         return ExitCode.OK;
