@@ -10,6 +10,7 @@ import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -226,6 +227,9 @@ public final class BackupFolder implements BackupStore {
         try (FileChannel manifest =
                 FileChannel.open(child(Path.of(backup.location()), MANIFEST), StandardOpenOption.WRITE)) {
             return !tryLock(manifest);
+        } catch (AccessDeniedException writeProtected) {
+            // The lock cannot be tested, and sparing such backups would fill the disk.
+            return false;
         }
     }
 

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -80,27 +81,27 @@ public final class Pruning {
      * records of later files. So the cost follows what was copied again, and not the size of the backup.
      */
     private static void readReplacements(StoredBackup newest, List<StoredBackup> obsolete) throws Exception {
-        Map<PartitionId, Long> oldEnds = new HashMap<>();
-        Set<Object> oldFiles = new HashSet<>();
+        Map<Object, Callable<Void>> reads = new LinkedHashMap<>();
+        // Each backup is compared by itself: a file that one of them shares may replace a file of another.
         for (StoredBackup backup : obsolete) {
+            Map<PartitionId, Long> oldEnds = new HashMap<>();
+            Set<Object> oldFiles = new HashSet<>();
             backup.forEachFile((topic, partition, files, file) -> {
                 oldEnds.merge(new PartitionId(topic.id(), partition), file.end(), Math::max);
                 oldFiles.add(files.fileKey(file));
             });
+            newest.forEachFile((topic, partition, files, file) -> {
+                Long oldEnd = oldEnds.get(new PartitionId(topic.id(), partition));
+                Object key = files.fileKey(file);
+                // Compaction replaces a value by one at any later offset.
+                if (oldEnd != null && (topic.compacted() || file.first() < oldEnd) && !oldFiles.contains(key)) {
+                    reads.put(key, () -> {
+                        file.read(files, batch -> {});
+                        return null;
+                    });
+                }
+            });
         }
-        List<Callable<Void>> reads = new ArrayList<>();
-        newest.forEachFile((topic, partition, files, file) -> {
-            Long oldEnd = oldEnds.get(new PartitionId(topic.id(), partition));
-            // Compaction replaces a value by one at any later offset.
-            if (oldEnd != null
-                    && (topic.compacted() || file.first() < oldEnd)
-                    && !oldFiles.contains(files.fileKey(file))) {
-                reads.add(() -> {
-                    file.read(files, batch -> {});
-                    return null;
-                });
-            }
-        });
-        Workers.run(reads);
+        Workers.run(List.copyOf(reads.values()));
     }
 }

@@ -55,6 +55,17 @@ class PruningTest {
 
     @ParameterizedTest
     @EnumSource
+    void aDamagedCopyThatLaterBackupsShareDoesNotEither(Kind kind) throws Exception {
+        backUp(kind, false, 0, 1);
+        damage(backUp(kind, false, 0, 2), 0);
+        backUp(kind, false, 0, 3);
+
+        assertThatThrownBy(() -> prune(kind)).hasMessageContaining("is damaged");
+        assertThat(open(kind).list()).hasSize(3);
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void aDamagedValueOfACompactedTopicDoesNotDisplaceOneAtAnEarlierOffset(Kind kind) throws Exception {
         backUp(kind, true, 0, 1);
         damage(backUp(kind, true, 5, 6), 0);
