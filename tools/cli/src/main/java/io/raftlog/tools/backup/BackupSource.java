@@ -1,5 +1,6 @@
 package io.raftlog.tools.backup;
 
+import io.raftlog.log.remote.DamagedObjectException;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.record.RecordBatch;
@@ -173,6 +174,8 @@ record BackupSource(StoredBackup backup, int maxReplicas) implements Source {
                 List<Span> spans = cursor.read();
                 cursors.put(name, cursor);
                 return new Fetched(name, offset, spans);
+            } catch (DamagedObjectException damaged) {
+                return new Unreadable(name, String.valueOf(damaged.getMessage()));
             } catch (IOException e) {
                 return new Unreadable(name, "its files cannot be read: " + e);
             } catch (CommandFailure damaged) {

@@ -10,6 +10,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.topic.MirrorStatus;
 import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.Topic;
 import io.raftlog.tools.mirror.AccessCopy;
@@ -99,6 +100,20 @@ public final class Restore {
                         "two topics would be restored as " + nameOf(topic), "give each its own name with --rename");
             }
         }
+    }
+
+    /** Returns the newest backup of a store whose restore has left an incomplete topic on the cluster. */
+    public static Optional<StoredBackup> findInterrupted(RaftlogClient client, BackupStore store) throws Exception {
+        Set<String> sources = Workers.await(client.admin().copies().topics()).stream()
+                .map(MirrorStatus::sourceOf)
+                .filter(mark -> mark.contains("/"))
+                .map(mark -> mark.substring(0, mark.indexOf('/')))
+                .collect(Collectors.toSet());
+        return sources.isEmpty()
+                ? Optional.empty()
+                : store.list().stream()
+                        .filter(backup -> sources.contains(backup.id()))
+                        .findFirst();
     }
 
     private String nameOf(Topic topic) {

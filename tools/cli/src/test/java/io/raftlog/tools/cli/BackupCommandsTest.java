@@ -264,6 +264,8 @@ class BackupCommandsTest {
                 .contains("broken/0 stopped at offset 1: " + batch, "--skip-invalid-batches");
         assertThat(run("consume", "whole", "-e")).isEqualTo("a\n");
         assertThat(run("consume", "broken", "-e")).isEqualTo("a\n");
+        // The restore continues with its own backup, and not with this newer one.
+        run("backup", "--to", "invalid", "-t", "whole");
 
         TestStdio command = TestStdio.create(folder, Map.of("RAFTLOG_BOOTSTRAP", cluster.bootstrapServers()), "");
         assertThat(command.run("restore", "invalid", "--apply", "--continue", "--skip-invalid-batches"))

@@ -163,6 +163,10 @@ public final class RestoreCommand extends ChangingSubcommand {
         } else {
             try (BackupStore store = bucket.open(location, stdio())) {
                 StoredBackup backup = store.find();
+                if (resume && !backup.location().equals(location)) {
+                    // A schedule may have added a newer backup since the interruption.
+                    backup = Restore.findInterrupted(client(), store).orElse(backup);
+                }
                 if (apply) {
                     store.pin(backup, this::say);
                 }
