@@ -28,6 +28,18 @@ class TieringHowToTest {
     private static final Duration DEADLINE = Duration.ofMinutes(3);
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```sh\n(.*?)^```$");
 
+    /** The bucket returns once the consumer has said why it waits. */
+    private static final String READ_THROUGH_OUTAGE = """
+            mv .raftlog/local/bucket away
+            : >warnings
+            raftlog consume history -e >records 2>warnings &
+            until grep -q RL-4026 warnings; do sleep 0.1; done
+            mv away .raftlog/local/bucket
+            wait $!
+            cat warnings
+            wc -l <records
+            """;
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
@@ -54,6 +66,9 @@ class TieringHowToTest {
             run(blocks.get(0));
             await().atMost(DEADLINE)
                     .until(() -> cluster.nodes().stream().allMatch(node -> segmentsIn(node.data()) <= 2));
+            assertThat(run(READ_THROUGH_OUTAGE))
+                    .contains("history/0 waits at offset 0", "RL-4026")
+                    .endsWith("\n500000\n");
             assertThat(run(blocks.get(1)))
                     .containsPattern("bucket +[\\d.]+ MB uploaded")
                     .endsWith("\n500000\n");

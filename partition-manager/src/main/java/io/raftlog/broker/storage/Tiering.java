@@ -492,7 +492,8 @@ public final class Tiering implements AutoCloseable {
                                         + (damage.size() > 1 ? "; nor " + (damage.size() - 1) + " later segments" : "")
                                         + (others > 0 ? "; nor objects of " + others + " more partitions" : "")
                                         + ". Consumers wait there, unless a replica still has the records",
-                                "put the objects back, and check " + RemoteSettings.URL + trimHint(replica, topic),
+                                "put the objects back, check " + RemoteSettings.URL + ", and wait a minute"
+                                        + trimHint(replica, topic),
                                 Severity.PROBLEM)));
     }
 

@@ -396,8 +396,10 @@ public final class Fetcher implements AutoCloseable {
                     checkTopic(partition, part);
                 }
                 default -> {
-                    if (failure.code() == ErrorCode.RECORDS_DAMAGED && partition.noteDamage()) {
-                        LOG.warn("{} waits for a repair: {}", partition.name, failure);
+                    boolean isUnreadable = failure.code() == ErrorCode.RECORDS_DAMAGED
+                            || failure.code() == ErrorCode.BUCKET_UNAVAILABLE;
+                    if (isUnreadable && partition.noteUnreadable()) {
+                        LOG.warn("{} waits at offset {}: {}", partition.name, partition.nextOffset, failure);
                     }
                     if (failure.allowsIdempotentRetry()) {
                         router.metadata().refreshSoon();

@@ -48,7 +48,7 @@ final class PartitionFetch {
     boolean inFlight;
     boolean stopped;
     private int invalidResponses;
-    private long damagedOffset = -1;
+    private long unreadableOffset = -1;
 
     PartitionFetch(
             TopicPartition name, CachedTopic topic, long generation, long offset, LeaderSearch search, long nowNanos) {
@@ -63,10 +63,10 @@ final class PartitionFetch {
         this.leaderOnlyUntilNanos = nowNanos;
     }
 
-    /** Notes that the records at {@link #nextOffset} are damaged. Returns false if that was known. */
-    boolean noteDamage() {
-        boolean isNew = damagedOffset != nextOffset;
-        damagedOffset = nextOffset;
+    /** Notes that the records at {@link #nextOffset} cannot be read now. Returns false if that was known. */
+    boolean noteUnreadable() {
+        boolean isNew = unreadableOffset != nextOffset;
+        unreadableOffset = nextOffset;
         return isNew;
     }
 
