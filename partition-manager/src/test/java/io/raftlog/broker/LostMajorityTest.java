@@ -212,7 +212,7 @@ class LostMajorityTest {
             nodes.append(behind, "not on node 1");
             nodes.close();
             for (int nodeId : List.of(1, 2, 3)) {
-                nodes.files(nodeId).breakSegments(NodeFiles.groupOf(broken));
+                nodes.files(nodeId).makeUnusable(NodeFiles.groupOf(broken));
                 nodes.files(nodeId).loseVotes(NodeFiles.groupOf(voteless));
                 if (nodeId != 1) {
                     nodes.files(nodeId).loseRaftLog(NodeFiles.groupOf(behind));
@@ -339,7 +339,7 @@ class LostMajorityTest {
             nodes.files(2).loseMetadata();
             nodes.files(2).loseReplica(NodeFiles.groupOf(id));
             nodes.files(2).loseReplica(NodeFiles.groupOf(damaged));
-            nodes.files(1).breakSegments(NodeFiles.groupOf(damaged));
+            nodes.files(1).makeUnusable(NodeFiles.groupOf(damaged));
             nodes.launch(1);
             nodes.launch(2);
             RecoverResponse plan = eventually().until(() -> plan(nodes, 2), response -> !response.hasError());

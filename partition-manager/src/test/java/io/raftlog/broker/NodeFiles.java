@@ -42,10 +42,9 @@ record NodeFiles(Path root) {
         Files.delete(partition(group).resolve("checkpoint"));
     }
 
-    /** Makes a replica unusable even for a recovery: it has no checkpoint, and a segment follows a gap. */
-    void breakSegments(UUID group) throws IOException {
-        damageCheckpoint(group);
-        Files.createFile(partition(group).resolve("%020d.log".formatted(1_000_000)));
+    /** Makes a replica unusable even for a recovery: a truncation has begun, and its offset cannot be read. */
+    void makeUnusable(UUID group) throws IOException {
+        Files.writeString(partition(group).resolve("checkpoint.truncated"), "damaged");
     }
 
     void damageCheckpoint(UUID group) throws IOException {
