@@ -58,6 +58,9 @@ public final class S3Store implements ObjectStore {
     /** A write to a socket has no timeout. So an upload gets a deadline by its size, at this rate. */
     private static final long MIN_BYTES_PER_SECOND = 128 << 10;
 
+    /** As many as a node has downloads in flight. The JDK keeps five, so a replay would pay for many TCP and TLS handshakes. */
+    private static final int MAX_IDLE_CONNECTIONS = 64;
+
     private static final int MAX_ATTEMPTS = 8;
     private static final int FORBIDDEN = 403;
     private static final int RANGE_NOT_SATISFIABLE = 416;
@@ -93,6 +96,7 @@ public final class S3Store implements ObjectStore {
     }
 
     private static S3Client client(S3Options options) throws IOException {
+        System.getProperties().putIfAbsent("http.maxConnections", String.valueOf(MAX_IDLE_CONNECTIONS));
         UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder()
                 .connectionTimeout(CONNECT_TIMEOUT)
                 .socketTimeout(REQUEST_TIMEOUT);
