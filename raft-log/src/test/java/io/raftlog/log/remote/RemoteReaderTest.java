@@ -31,7 +31,7 @@ class RemoteReaderTest {
     void aReplayKeepsAllDownloadsBusyAndKnowsTheNextSegmentBeforeItNeedsIt(@TempDir Path folder) throws IOException {
         var store = new ObservedStore(new DirectoryStore(folder));
         try (PartitionLog log = PartitionLog.open(folder.resolve("log"), new LogSettings(1 << 30, 512));
-                var bucket = new Bucket(() -> store, new RemoteCache(4L * IN_FLIGHT_PARTS << 20, 0, () -> 0))) {
+                var bucket = new Bucket(() -> store, new RemoteCache((4L * IN_FLIGHT_PARTS) << 20, 0, () -> 0))) {
             fill(log);
             var remote = new RemoteLog(bucket, new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0));
             RemoteSegments segments = RemoteSegments.NONE;
