@@ -1,6 +1,11 @@
 package io.raftlog.raft.transport;
 
+import static io.raftlog.raft.transport.FollowerProgress.NONE;
+
 import io.raftlog.raft.NoSpaceException;
+import io.raftlog.raft.transport.FollowerProgress.Action;
+import io.raftlog.raft.transport.FollowerProgress.Leader;
+import io.raftlog.raft.transport.FollowerProgress.Request;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -27,9 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicates one group's log to one follower. It sends entries without waiting for earlier replies, up to a window
- * (Raft dissertation §10.2.2). If there are no entries, it sends heartbeats, unless {@linkplain CoalescedHeartbeats
- * coalesced ones} replace them.
+ * Replicates one group's log to one follower. It reads the log and sends the requests that {@link FollowerProgress} decides on, and copies the
+ * follower's indexes to Ratis, which commits by them.
  *
  * <p>An appender has no thread. It runs in steps, one at a time, on the {@linkplain PeerTransport#senderTo sender} that all groups
  * share. Replies are handled by the connection's reader thread.
@@ -39,24 +43,11 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     /** The bytes reserved from the {@link AppendBudget} for an entry whose size is not known yet. */
     private static final long ESTIMATED_ENTRY_BYTES = 256 << 10;
 
-    private static final long BUDGET_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-    private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    /**
-     * How many times the retry backoff doubles, which limits it to 0.8 s. The backoff is needed because every group
-     * retries a dead node separately.
-     */
-    private static final int MAX_DOUBLINGS = 4;
-
-    /** The maximum sleep while heartbeats are coalesced. {@link #notConfirmed} wakes the appender earlier. */
-    private static final long COALESCED_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
-
-    private static final long READ_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-    private static final long SNAPSHOT_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
     private final HeartbeatRounds rounds;
     private final AtomicLong callIds = new AtomicLong();
-    private final AppendWindow window = new AppendWindow();
+    /** Guarded by itself. Its lock is never held during I/O, or while another lock is taken. */
+    private final FollowerProgress progress;
+
     private final long term;
     private final FollowerLag lag;
     private volatile boolean inSync;
@@ -66,19 +57,6 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
      * wait for the disk, and the thread that reads the replies serves all groups.
      */
     private final AtomicLong followerTerm = new AtomicLong();
-
-    /** Whether the follower had no disk space for the last committed entries. */
-    private volatile boolean refusedForSpace;
-    /** Whether the last attempt to reserve append budget failed. Used only by steps. */
-    private boolean overBudget;
-
-    /** The highest commit index that was sent to the follower. */
-    private volatile long sentCommitIndex = RaftLog.INVALID_LOG_INDEX;
-
-    /** Whether coalesced heartbeats currently replace this appender's own heartbeats. */
-    private volatile boolean coalesced;
-
-    private volatile long heartbeatTriggeredNanos = System.nanoTime() - READ_TIMEOUT_NANOS;
 
     private final Executor sender;
     /** The wake-ups since the appender was last idle. It starts above 0, so that no step runs before {@link #start}. */
@@ -91,16 +69,15 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     /** The next request's entries while they are read. Used only by steps. */
     private @Nullable Read reading;
 
-    /** A batch that holds its bytes of the {@link AppendBudget}. It is obsolete once the window's run has ended. */
+    /** A batch that holds its bytes of the {@link AppendBudget}. It is obsolete once its run has ended. */
     private record Read(long run, @Nullable TermIndex previous, AppendBatch batch) {}
-
-    private volatile long pausedUntilNanos = System.nanoTime();
 
     PipelinedLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
         super(server, leader, follower);
         this.rounds = getServerRpc().rounds(server.getMemberId().getGroupId());
         this.sender = getServerRpc().senderTo(follower.getId());
         this.term = server.getInfo().getCurrentTerm();
+        this.progress = new FollowerProgress(follower.getNextIndex(), System.nanoTime());
         this.lag = new FollowerLag(follower.getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX, System.nanoTime());
     }
 
@@ -121,7 +98,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     @Override
     public boolean hasPendingDataRequests() {
-        return !window.isEmpty();
+        synchronized (progress) {
+            return progress.hasEntriesInFlight();
+        }
     }
 
     @Override
@@ -229,6 +208,14 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         }
     }
 
+    private Leader leader() {
+        return new Leader(
+                getRaftLog().getNextIndex() - 1,
+                rounds.announced(),
+                TimeUnit.MILLISECONDS.toNanos(getHeartbeatWaitTimeMs()),
+                getServerRpc().catchUpPauseNanos(getFollowerId()));
+    }
+
     private @Nullable Part sendWhatIsDue() throws IOException {
         if (followerTerm.get() != 0) {
             return () -> {
@@ -238,39 +225,50 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         }
         updateInSync();
         sendRead();
-        if (!shouldSendAppendEntries() || isPaused()) {
-            return null;
+        Leader leader = leader();
+        Action action;
+        long run;
+        long next;
+        synchronized (progress) {
+            long now = System.nanoTime();
+            if (!progress.isDue(leader, now)) {
+                return null;
+            }
+            action = progress.decide(leader, now);
+            run = progress.run();
+            next = progress.nextIndex();
         }
         IOException refusal = getServerRpc().refusal(getFollowerId());
         if (refusal != null) {
             // A connection attempt to the follower has just failed, so fail without building a request.
-            failed(window.run(), refusal);
+            failed(run, refusal);
             return null;
         }
         TermIndex firstAvailable = hasSnapshotUpToNext() ? null : shouldNotifyToInstallSnapshot();
         if (firstAvailable != null) {
             return () -> {
-                notifyInstallSnapshot(firstAvailable);
-                sendHeartbeatIfDue();
+                notifyInstallSnapshot(run, firstAvailable);
+                if (getHeartbeatWaitTimeMs() <= 0) {
+                    sendHeartbeat();
+                }
                 return null;
             };
         }
-        if (!sendHeartbeatIfDue() && reading == null && !window.isFull() && catchUpPauseNanos() <= 0) {
-            beginRequest();
+        switch (action) {
+            case HEARTBEAT -> sendHeartbeat();
+            case APPEND -> beginRead(run, next, leader.lastIndex());
+            case COMMIT -> announceCommit(run, next);
+            case WAIT -> {}
         }
         return null;
     }
 
     @Override
     public boolean shouldSendAppendEntries() {
-        return super.shouldSendAppendEntries() || hasUnsentCommit();
-    }
-
-    private boolean hasUnsentCommit() {
-        long announced = rounds.announced();
-        // Wait until the follower has the committed entries on disk, because it would ignore the commit index before
-        // then.
-        return sentCommitIndex < announced && getFollower().getMatchIndex() >= announced;
+        Leader leader = leader();
+        synchronized (progress) {
+            return progress.isDue(leader, System.nanoTime());
+        }
     }
 
     /**
@@ -285,39 +283,20 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     private long waitNanos() {
-        long pause = pausedUntilNanos - System.nanoTime();
-        if (pause > 0) {
-            return pause;
+        Leader leader = leader();
+        synchronized (progress) {
+            return progress.waitNanos(leader, System.nanoTime());
         }
-        long catchUpPause = catchUpPauseNanos();
-        if (catchUpPause > 0) {
-            return Math.min(catchUpPause, TimeUnit.MILLISECONDS.toNanos(getHeartbeatWaitTimeMs()));
-        }
-        boolean more = hasAppendEntries() || hasUnsentCommit();
-        if (more && !window.isFull() && reading == null) {
-            // Poll while the shared append budget is exhausted, because other groups do not wake this appender when
-            // they release their part.
-            return overBudget ? BUDGET_POLL_NANOS : 0;
-        }
-        return coalesced && !shouldSendAppendEntries()
-                ? COALESCED_WAIT_NANOS
-                : TimeUnit.MILLISECONDS.toNanos(getHeartbeatWaitTimeMs());
     }
 
-    /**
-     * Called when a linearizable read needs a heartbeat reply. The read may ignore the first reply and wait for the
-     * group's next heartbeat. So until the read timeout has passed, this appender sends its own heartbeats instead of
-     * having them coalesced with those of other groups.
-     */
+    /** Called when a linearizable read needs a heartbeat's reply. */
     @Override
     public void triggerHeartbeat() {
-        heartbeatTriggeredNanos = System.nanoTime();
+        synchronized (progress) {
+            progress.onRead(System.nanoTime());
+        }
         resumeHeartbeats();
         super.triggerHeartbeat();
-    }
-
-    private boolean isReadPending() {
-        return System.nanoTime() - heartbeatTriggeredNanos < READ_TIMEOUT_NANOS;
     }
 
     @Override
@@ -331,10 +310,11 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
      */
     @Override
     public CoalescedHeartbeat.@Nullable Led leadership() {
-        boolean caughtUp = !isReadPending()
-                && window.isIdle()
-                && !hasAppendEntries()
-                && getFollower().getCommitIndex() >= getRaftLog().getLastCommittedIndex();
+        long lastIndex = getRaftLog().getNextIndex() - 1;
+        boolean caughtUp = getFollower().getCommitIndex() >= getRaftLog().getLastCommittedIndex();
+        synchronized (progress) {
+            caughtUp &= progress.mayCoalesce(lastIndex, System.nanoTime());
+        }
         return caughtUp && isRunning()
                 ? new CoalescedHeartbeat.Led(
                         getServer().getMemberId().getGroupId(),
@@ -346,7 +326,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     public void confirmed(Timestamp sentAt) {
         getFollower().updateLastRespondedAppendEntriesSendTime(sentAt);
         getFollower().updateLastRpcResponseTime();
-        coalesced = true;
+        synchronized (progress) {
+            progress.setCoalesced(true);
+        }
     }
 
     @Override
@@ -359,60 +341,69 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     private void resumeHeartbeats() {
-        if (coalesced) {
-            coalesced = false;
+        boolean wasCoalesced;
+        synchronized (progress) {
+            wasCoalesced = progress.setCoalesced(false);
+        }
+        if (wasCoalesced) {
             wake();
         }
-    }
-
-    private long catchUpPauseNanos() {
-        return !refusedForSpace ? 0 : getServerRpc().catchUpPauseNanos(getFollowerId());
-    }
-
-    private boolean isPaused() {
-        return pausedUntilNanos - System.nanoTime() > 0;
     }
 
     private AppendBudget budget() {
         return getServerRpc().appends();
     }
 
-    private boolean sendHeartbeatIfDue() throws IOException {
-        boolean due = getHeartbeatWaitTimeMs() <= 0;
-        if (due) {
-            long run = window.run();
-            send(run, window.isEmpty() ? getPrevious(getFollower().getNextIndex()) : null, List.of(), 0);
+    private long currentRun() {
+        synchronized (progress) {
+            return progress.run();
         }
-        return due;
     }
 
-    private void beginRequest() throws IOException {
-        long run = window.run();
-        long next = getFollower().getNextIndex();
-        long entries = getRaftLog().getNextIndex() - next;
+    private void sendHeartbeat() throws IOException {
+        long run = currentRun();
+        send(run, hasPendingDataRequests() ? null : getPrevious(getFollower().getNextIndex()), List.of(), 0);
+    }
+
+    /**
+     * Sends a heartbeat that carries the commit index even if entries are still in flight, which other heartbeats do
+     * not. This is safe because the follower receives the entries before the heartbeat.
+     */
+    private void announceCommit(long run, long next) throws IOException {
         TermIndex previous = getPrevious(next);
-        if (entries <= 0 && hasUnsentCommit()) {
-            announceCommit(run, previous);
-        }
-        // Without the previous entry, which may have just been purged, the follower could not check that the logs
-        // match.
-        if (entries <= 0
-                || (previous == null
-                        && next > RaftLog.LEAST_VALID_LOG_INDEX
-                        && next != getFollower().getSnapshotIndex() + 1)) {
+        if (previous != null) {
+            send(run, previous, List.of(), 0);
             return;
         }
-        long estimate = Math.min(AppendBatch.MAX_BYTES, entries * ESTIMATED_ENTRY_BYTES);
-        overBudget = !budget().tryAcquire(
+        long commitIndex = getRaftLog().getLastCommittedIndex();
+        synchronized (progress) {
+            progress.skipCommit(commitIndex);
+        }
+    }
+
+    private void beginRead(long run, long next, long lastIndex) throws IOException {
+        TermIndex previous = getPrevious(next);
+        // Without the previous entry, which may have just been purged, the follower could not check that the logs
+        // match.
+        if (previous == null
+                && next > RaftLog.LEAST_VALID_LOG_INDEX
+                && next != getFollower().getSnapshotIndex() + 1) {
+            return;
+        }
+        long estimate = Math.min(AppendBatch.MAX_BYTES, (lastIndex + 1 - next) * ESTIMATED_ENTRY_BYTES);
+        boolean acquired = budget().tryAcquire(
                         getFollowerId(), estimate, next > getRaftLog().getLastCommittedIndex());
-        if (overBudget) {
+        synchronized (progress) {
+            progress.onBudget(acquired);
+        }
+        if (!acquired) {
             return;
         }
         try {
             var data = getServer().getStateMachine().data();
             var batch = AppendBatch.read(next, getRaftLog()::get, entry -> data.read(entry, null));
             budget().acquire(getFollowerId(), batch.bytes());
-            reading = new Read(run, previous, batch);
+            setReading(new Read(run, previous, batch));
             if (!sendRead()) {
                 batch.ready().thenRun(this::wake);
             }
@@ -421,10 +412,17 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         }
     }
 
+    private void setReading(@Nullable Read read) {
+        reading = read;
+        synchronized (progress) {
+            progress.setReading(read != null);
+        }
+    }
+
     /** Sends the entries that were being read, unless they are obsolete. Returns false if they are still being read. */
     private boolean sendRead() throws IOException {
         Read read = reading;
-        if (read != null && read.run() == window.run()) {
+        if (read != null && read.run() == currentRun()) {
             if (!read.batch().ready().isDone()) {
                 return false;
             }
@@ -440,86 +438,72 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private void discardRead() {
         if (reading != null) {
             budget().release(getFollowerId(), reading.batch().bytes());
-            reading = null;
-        }
-    }
-
-    /**
-     * Sends a heartbeat that carries the commit index even if entries are still in flight, which other heartbeats do
-     * not. This is safe because the follower receives the entries before the heartbeat.
-     */
-    private void announceCommit(long run, @Nullable TermIndex previous) throws IOException {
-        if (previous == null) {
-            // The follower lacks entries, and gets the commit index with them.
-            sentCommitIndex = getRaftLog().getLastCommittedIndex();
-        } else {
-            send(run, previous, List.of(), 0);
+            setReading(null);
         }
     }
 
     /** @param bytes what the request holds of the {@link AppendBudget} until its reply */
-    private void send(long requestRun, @Nullable TermIndex previous, List<LogEntryProto> entries, long bytes)
+    private void send(long run, @Nullable TermIndex previous, List<LogEntryProto> entries, long bytes)
             throws IOException {
-        AppendEntriesRequestProto built = getLeaderState()
-                .newAppendEntriesRequestProto(getFollower(), entries, previous, callIds.getAndIncrement());
-        AppendEntriesRequestProto request = getFollower().getMatchIndex() == RaftLog.INVALID_LOG_INDEX
+        long callId = callIds.getAndIncrement();
+        AppendEntriesRequestProto built =
+                getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, callId);
+        AppendEntriesRequestProto message = getFollower().getMatchIndex() == RaftLog.INVALID_LOG_INDEX
                 ? LogMatching.withFingerprint(built, getRaftLog())
                 : built;
-        int count = request.getEntriesCount();
-        long firstIndex =
-                count == 0 ? RaftLog.INVALID_LOG_INDEX : request.getEntries(0).getIndex();
-        // Never lower the follower's next index here, because a late reply to an earlier request may already have
-        // advanced it further.
-        boolean counts = count == 0
-                ? requestRun == window.run()
-                : window.add(
-                        requestRun,
-                        request.getServerRequest().getCallId(),
-                        firstIndex,
-                        () -> getFollower()
-                                .updateNextIndex(request.getEntries(count - 1).getIndex() + 1));
-        if (!counts) {
-            return;
-        }
-        if (count > 0 || request.hasPreviousLog()) {
-            long onDisk = count > 0
-                    ? request.getEntries(count - 1).getIndex()
-                    : getFollower().getMatchIndex();
-            sentCommitIndex = Math.min(request.getLeaderCommit(), onDisk);
+        var request = new Request(
+                run,
+                callId,
+                message.hasPreviousLog() ? message.getPreviousLog().getIndex() : NONE,
+                entries.isEmpty() ? NONE : entries.get(0).getIndex(),
+                entries.isEmpty() ? NONE : entries.get(entries.size() - 1).getIndex());
+        synchronized (progress) {
+            if (!progress.onSend(request, message.getLeaderCommit())) {
+                return;
+            }
+            publishIndexes();
         }
         resetHeartbeatTrigger();
         Timestamp sentAt = Timestamp.currentTime();
-        getFollower().updateLastRpcSendTime(count == 0);
-        long previousIndex = request.hasPreviousLog() ? request.getPreviousLog().getIndex() : RaftLog.INVALID_LOG_INDEX;
-        var call = getServerRpc().appendEntriesAsync(request);
+        getFollower().updateLastRpcSendTime(entries.isEmpty());
+        var call = getServerRpc().appendEntriesAsync(message);
         budget().acquire(getFollowerId(), bytes);
         call.whenComplete((reply, failure) -> {
             budget().release(getFollowerId(), bytes);
             if (failure == null) {
-                onReply(requestRun, previousIndex, firstIndex, sentAt, reply);
+                onReply(request, sentAt, reply);
             } else {
-                failed(requestRun, failure);
+                failed(run, failure);
             }
         });
     }
 
-    private void onReply(
-            long requestRun, long previousIndex, long firstIndex, Timestamp sentAt, AppendEntriesReplyProto reply) {
+    /** Copies the indexes to Ratis. The caller holds the lock of {@link #progress}, so that no older copy overtakes this one. */
+    private void publishIndexes() {
+        getFollower().updateMatchIndex(progress.matchIndex());
+        if (progress.nextIndex() < getFollower().getNextIndex()) {
+            getFollower().setNextIndex(progress.nextIndex());
+        } else {
+            getFollower().updateNextIndex(progress.nextIndex());
+        }
+    }
+
+    private void onReply(Request request, Timestamp sentAt, AppendEntriesReplyProto reply) {
         getFollower().updateLastRespondedAppendEntriesSendTime(sentAt);
         getFollower().updateLastRpcResponseTime();
-        recovered();
         switch (reply.getResult()) {
-            case SUCCESS -> succeeded(requestRun, previousIndex, reply);
+            case SUCCESS -> succeeded(request, reply);
             case NOT_LEADER -> {
                 LOG.info("{} refused an append: it is in term {}", getFollower().getName(), reply.getTerm());
                 followerTerm.set(reply.getTerm());
                 wake();
             }
-            case INCONSISTENCY ->
-                window.end(
-                        requestRun,
-                        () -> getFollower()
-                                .setNextIndex(getNextIndexForInconsistency(firstIndex, reply.getNextIndex())));
+            case INCONSISTENCY -> {
+                synchronized (progress) {
+                    progress.onRejected(request, reply.getNextIndex());
+                    publishIndexes();
+                }
+            }
             default -> throw new IllegalStateException("reply of unknown result " + reply.getResult());
         }
         lag.onReply(reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS);
@@ -528,56 +512,43 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         notifyLogAppender();
     }
 
-    private void succeeded(long requestRun, long previousIndex, AppendEntriesReplyProto reply) {
-        window.accepted(requestRun, reply.getServerReply().getCallId());
-        // The reply to a heartbeat has no match index. But the logs match up to the previous entry, and a follower
-        // commits only what it has flushed. Otherwise a lost reply would make the follower of an idle group seem to
-        // lag forever.
-        long matchIndex = Math.max(reply.getMatchIndex(), Math.min(previousIndex, reply.getFollowerCommit()));
-        if (getFollower().updateMatchIndex(matchIndex)) {
-            refusedForSpace = false;
-            getFollower().updateNextIndex(matchIndex + 1);
+    private void succeeded(Request request, AppendEntriesReplyProto reply) {
+        boolean advanced;
+        synchronized (progress) {
+            advanced = progress.onAccepted(request, reply.getMatchIndex(), reply.getFollowerCommit());
+            publishIndexes();
+        }
+        if (advanced) {
             // Report the new match index before the bookkeeping below, because this reply may commit entries that
             // clients are waiting for.
             getLeaderState().onFollowerSuccessAppendEntries(getFollower());
         }
-        rounds.accepted(this, reply.getServerReply().getCallId());
+        rounds.accepted(this, request.callId());
         getLeaderState().onFollowerCommitIndex(getFollower(), reply.getFollowerCommit());
     }
 
-    private void failed(long requestRun, Throwable failure) {
-        sentCommitIndex = RaftLog.INVALID_LOG_INDEX; // The failed request may have carried the commit index.
-        int count = window.fail(requestRun, this::resendFrom);
-        if (count == 0) {
+    private void failed(long run, Throwable failure) {
+        long commitIndex = getRaftLog().getLastCommittedIndex();
+        int failures;
+        boolean noSpace;
+        synchronized (progress) {
+            failures = progress.onFailure(run, NoSpaceException.isCauseOf(failure), commitIndex, System.nanoTime());
+            noSpace = progress.isRefusedForSpace();
+            publishIndexes();
+        }
+        if (failures == 0) {
             return;
         }
         lag.onReply(false);
-        // Uncommitted entries are retried sooner, because their commit may need this follower.
-        refusedForSpace = NoSpaceException.isCauseOf(failure)
-                && getFollower().getNextIndex() <= getRaftLog().getLastCommittedIndex();
-        if (refusedForSpace) {
+        if (noSpace) {
             getServerRpc().pauseCatchUp(getFollowerId());
         }
-        if (count == 1 && isRunning()) {
+        if (failures == 1 && isRunning()) {
             // Debug level is enough, because Peers logs an unreachable node once for all groups.
             LOG.debug("{}: the follower is not responding; will retry: {}", this, failure.getMessage());
         }
-        pausedUntilNanos = System.nanoTime() + (RETRY_BACKOFF_NANOS << Math.min(count - 1, MAX_DOUBLINGS));
         // Wake the appender to retry. It would otherwise sleep until the next heartbeat.
         wake();
-    }
-
-    private void resendFrom(long oldestIndex) {
-        if (oldestIndex != AppendWindow.NONE) {
-            long known = getFollower().getMatchIndex() + 1;
-            getFollower().computeNextIndex(next -> Math.max(known, Math.min(next, oldestIndex)));
-        }
-    }
-
-    private void recovered() {
-        if (window.onReply()) {
-            LOG.debug("{}: the follower is responding again", this);
-        }
     }
 
     /**
@@ -597,18 +568,16 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
      * Notifies the follower that it needs a snapshot, because its next entries were purged from the leader's log. The
      * follower downloads a seed, and its reply shows whether the installation is complete.
      */
-    private void notifyInstallSnapshot(TermIndex firstAvailable) {
+    private void notifyInstallSnapshot(long run, TermIndex firstAvailable) {
         InstallSnapshotReplyProto reply;
-        long requestRun = window.run();
         try {
             getFollower().updateLastRpcSendTime(false);
             reply = getServerRpc().installSnapshot(newInstallSnapshotNotificationRequest(firstAvailable));
         } catch (IOException e) {
-            failed(requestRun, e);
+            failed(run, e);
             return;
         }
         getFollower().updateLastRpcResponseTime();
-        recovered();
         switch (reply.getResult()) {
             case ALREADY_INSTALLED, SNAPSHOT_INSTALLED -> {
                 LOG.info("{}: the follower has a snapshot up to index {}", this, reply.getSnapshotIndex());
@@ -616,19 +585,26 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             }
             case SUCCESS, SNAPSHOT_UNAVAILABLE, SNAPSHOT_EXPIRED -> {
                 getFollower().setAttemptedToInstallSnapshot();
-                pausedUntilNanos = System.nanoTime() + SNAPSHOT_POLL_NANOS;
+                pollSnapshotLater();
             }
             case NOT_LEADER -> onFollowerTerm(reply.getTerm());
-            // The installation is in progress: poll again later.
-            default -> pausedUntilNanos = System.nanoTime() + SNAPSHOT_POLL_NANOS;
+            default -> pollSnapshotLater(); // The installation is in progress.
+        }
+    }
+
+    private void pollSnapshotLater() {
+        synchronized (progress) {
+            progress.onSnapshotPending(System.nanoTime());
         }
     }
 
     private void installed(long snapshotIndex) {
-        window.beginRun(() -> {
+        synchronized (progress) {
+            progress.onSnapshotInstalled(snapshotIndex);
+            // This also sets Ratis' match index and next index.
             getFollower().setSnapshotIndex(snapshotIndex);
             getFollower().setAttemptedToInstallSnapshot();
-        });
+        }
         getLeaderState().onFollowerCommitIndex(getFollower(), snapshotIndex);
     }
 }
