@@ -3,6 +3,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
+import io.raftlog.record.CompressionCodec;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
@@ -12,18 +13,23 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -55,7 +61,11 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * topic PARTITIONS                             ends an everyday workload, and replaces the topic with an empty one
  * settle                                       elects the preferred replicas, and waits until all are in sync
  * served                                       waits until every partition has a leader that responds
- * everyday kafka MILLIS MODE PRODUCERS CODEC   starts the topic's workload unless it runs, and measures it
+ * degraded                                     waits until no partition has all replicas in sync
+ * busy PARTITIONS                              keeps writing to the first partitions; 0 ends that
+ * written                                      waits until each busy partition has taken another record
+ * light kafka MILLIS MB_S                      a light writer beside a heavy one; 0 ms last until all replicas are in sync
+ * everyday CLIENT MILLIS MODE PRODUCERS CODEC  starts the topic's workload unless it runs, and measures it
  * queue kafka MILLIS WORKERS                   the same, with one producer and the workers of a share group
  * produce CLIENT MILLIS RATE                   a rate of 0 writes as fast as possible
  * consume CLIENT MILLIS ..                     reads the topic again and again
@@ -69,21 +79,28 @@ public final class Load {
     private static final short NODES = 3;
     private static final int TUNED_VALUE_BYTES = 1024;
     private static final int TUNED_BATCH_BYTES = 64 << 10;
+    private static final int HEAVY_VALUE_BYTES = 7_000;
+    private static final String LIGHT_TOPIC = "light";
 
     private final Path settings;
     private final Admin admin;
     private int topics;
     private int partitions;
     private Everyday everyday;
+    private Busy busy;
 
     private Load(Path settings) throws Exception {
         this.settings = settings;
         Properties config = kafkaSettings();
-        // The default backoff of up to a second would be part of each outage.
+        this.admin = Admin.create(withShortBackoff(config));
+        await("the start", () -> admin.describeCluster().nodes().get().size() == NODES);
+    }
+
+    /** The default backoff of up to a second would be part of each outage. */
+    private static Properties withShortBackoff(Properties config) {
         config.put("retry.backoff.max.ms", 100);
         config.put("reconnect.backoff.max.ms", 100);
-        this.admin = Admin.create(config);
-        await("the start", () -> admin.describeCluster().nodes().get().size() == NODES);
+        return config;
     }
 
     public static void main(String[] arguments) throws Exception {
@@ -106,6 +123,9 @@ public final class Load {
             case "topic" -> replaceTopic(Integer.parseInt(words[1]));
             case "settle" -> settle();
             case "served" -> awaitServed();
+            case "degraded" -> await("the loss of a node", () -> inSyncReplicas().allMatch(count -> count < NODES));
+            case "busy" -> setBusy(Integer.parseInt(words[1]));
+            case "written" -> busy.writeToEach();
             default -> {
                 return runStep(words).result();
             }
@@ -119,20 +139,21 @@ public final class Load {
         return switch (words[0]) {
             case "everyday" -> {
                 if (everyday == null) {
-                    everyday = new Everyday(Mode.valueOf(words[3]), Integer.parseInt(words[4]), words[5], 0);
+                    everyday = new Everyday(sdk, Mode.valueOf(words[3]), Integer.parseInt(words[4]), words[5], 0);
                 }
                 yield everyday.measure(millis);
             }
             case "queue" -> {
                 if (everyday == null) {
-                    everyday = new Everyday(Mode.BACKLOG, 1, "none", Integer.parseInt(words[3]));
+                    everyday = new Everyday(false, Mode.BACKLOG, 1, "none", Integer.parseInt(words[3]));
                 }
                 yield everyday.measure(millis);
             }
             case "produce" -> {
-                var workload = new Workload(Integer.parseInt(words[3]));
-                yield sdk ? produceWithSdk(workload, millis) : produceWithKafka(workload, millis);
+                var workload = new Workload(Integer.parseInt(words[3]), TUNED_VALUE_BYTES);
+                yield sdk ? produceWithSdk(workload, millis) : produceWithKafka(topic(), workload, Step.afterLeadIn(millis));
             }
+            case "light" -> writeLightly(millis, Integer.parseInt(words[3]));
             case "consume" -> sdk ? consumeWithSdk(millis) : consumeWithKafka(millis);
             default -> throw new IllegalArgumentException("unknown command " + words[0]);
         };
@@ -205,6 +226,34 @@ public final class Load {
                 .allMatch(each -> each.isr().size() == NODES && each.replicas().get(0).equals(each.leader()));
     }
 
+    private IntStream inSyncReplicas() throws Exception {
+        var topic = admin.describeTopics(List.of(topic())).allTopicNames().get().get(topic());
+        return topic.partitions().stream().mapToInt(each -> each.isr().size());
+    }
+
+    private void setBusy(int count) throws Exception {
+        if (busy != null) {
+            busy.stop();
+        }
+        busy = count == 0 ? null : new Busy(count);
+    }
+
+    /** Returns the latency of the light writer, and the bytes of both. */
+    private Step writeLightly(int millis, int heavyMegabytes) throws Exception {
+        awaitChange(admin.createTopics(List.of(new NewTopic(LIGHT_TOPIC, partitions, NODES))).all(), TopicExistsException.class);
+        var light = millis == 0 ? new Step(System.nanoTime(), (int) AWAIT_TIMEOUT.toMillis()) : Step.afterLeadIn(millis);
+        var writer = new FutureTask<>(() -> produceWithKafka(LIGHT_TOPIC, new Workload(100, 200), light));
+        new Thread(writer).start();
+        if (millis == 0) {
+            await("the refill", () -> inSyncReplicas().allMatch(count -> count == NODES));
+            light.end = System.nanoTime();
+        } else if (heavyMegabytes > 0) {
+            var heavy = new Workload(heavyMegabytes * 1_000_000 / HEAVY_VALUE_BYTES, HEAVY_VALUE_BYTES);
+            light.allBytes.add(produceWithKafka(topic(), heavy, Step.afterLeadIn(millis)).allBytes.sum());
+        }
+        return writer.get();
+    }
+
     private static void await(String what, Callable<Boolean> condition) throws Exception {
         long deadline = System.nanoTime() + AWAIT_TIMEOUT.toNanos();
         while (System.nanoTime() - deadline < 0) {
@@ -226,16 +275,15 @@ public final class Load {
         }
     }
 
-    private Step produceWithKafka(Workload workload, int millis) throws Exception {
+    private Step produceWithKafka(String topic, Workload workload, Step step) throws Exception {
         Properties config = kafkaSettings();
         config.put("batch.size", TUNED_BATCH_BYTES);
         config.put("max.request.size", 2 << 20);
-        if (workload.rate() > 0) {
+        if (workload.rate() > 0 && workload.valueBytes() < HEAVY_VALUE_BYTES) {
             config.put("linger.ms", 0);
         }
-        String topic = topic();
         try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
-            return workload.send(millis, (value, done) -> producer.send(
+            return workload.send(step, (value, done) -> producer.send(
                     new ProducerRecord<>(topic, value), (metadata, failure) -> done.accept(failure)));
         }
     }
@@ -246,7 +294,7 @@ public final class Load {
                 var producer = client.producer(Serdes.bytes(), Serdes.bytes())
                         .batchBytes(TUNED_BATCH_BYTES)
                         .build()) {
-            Step step = workload.send(millis, (value, done) -> producer
+            Step step = workload.send(Step.afterLeadIn(millis), (value, done) -> producer
                     .send(io.raftlog.client.ProducerRecord.of(topic, null, value))
                     .whenComplete((metadata, failure) -> done.accept(failure)));
             producer.flush();
@@ -334,12 +382,11 @@ public final class Load {
     }
 
     /** One producer with tuned batches, and records without keys. */
-    private record Workload(int rate) {
+    private record Workload(int rate, int valueBytes) {
         /** At a fixed rate, latency counts from the time at which a record was due, so a stall hides nothing. */
-        Step send(int millis, Sender sender) {
-            byte[] value = new byte[TUNED_VALUE_BYTES];
+        Step send(Step step, Sender sender) {
+            byte[] value = new byte[valueBytes];
             new Random(0).nextBytes(value);
-            var step = Step.afterLeadIn(millis);
             long start = System.nanoTime();
             for (long sent = 0; ; sent++) {
                 long due = rate == 0 ? System.nanoTime() : start + sent * 1_000_000_000 / rate;
@@ -351,6 +398,42 @@ public final class Load {
                 }
                 sender.send(value, failure -> step.completed(this, due, failure));
             }
+        }
+    }
+
+    /** One producer that writes to the first partitions of the topic, ten times a second. */
+    private final class Busy {
+        private final int count;
+        private final KafkaProducer<byte[], byte[]> producer;
+        private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+
+        Busy(int count) throws Exception {
+            this.count = count;
+            Properties config = withShortBackoff(kafkaSettings());
+            config.put("delivery.timeout.ms", (int) AWAIT_TIMEOUT.toMillis());
+            config.put("max.block.ms", AWAIT_TIMEOUT.toMillis());
+            producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
+            writeToEach();
+            timer.scheduleWithFixedDelay(this::sendToEach, 0, 100, MILLISECONDS);
+            Thread.sleep(Everyday.LEAD_IN.toMillis());
+        }
+
+        private List<? extends Future<?>> sendToEach() {
+            return IntStream.range(0, count)
+                    .mapToObj(partition -> producer.send(new ProducerRecord<>(topic(), partition, null, new byte[100])))
+                    .toList();
+        }
+
+        void writeToEach() throws Exception {
+            for (Future<?> sent : sendToEach()) {
+                sent.get();
+            }
+        }
+
+        void stop() throws InterruptedException {
+            timer.shutdown();
+            timer.awaitTermination(AWAIT_TIMEOUT.toMillis(), MILLISECONDS);
+            producer.close();
         }
     }
 
@@ -386,9 +469,11 @@ public final class Load {
         private volatile boolean running = true;
 
         /** @param workers the share consumers that take the place of the consumer; 0 for none */
-        Everyday(Mode mode, int producers, String codec, int workers) throws Exception {
+        Everyday(boolean sdk, Mode mode, int producers, String codec, int workers) throws Exception {
             Properties consumerConfig = kafkaSettings();
-            if (workers == 0) {
+            if (sdk) {
+                threads.add(new Thread(this::consumeWithSdk));
+            } else if (workers == 0) {
                 consumerConfig.put("isolation.level", "read_committed");
                 threads.add(new Thread(() -> consume(consumerConfig)));
             } else {
@@ -405,7 +490,7 @@ public final class Load {
                 if (mode == Mode.TRANSACTIONAL) {
                     config.put("transactional.id", topic + "-" + i);
                 }
-                threads.add(new Thread(() -> produce(config, mode)));
+                threads.add(new Thread(sdk ? () -> produceWithSdk(mode, codec) : () -> produce(config, mode)));
             }
             threads.forEach(Thread::start);
             await("the first record of " + topic, () -> step.allBytes.sum() > 0);
@@ -477,11 +562,40 @@ public final class Load {
             }
         }
 
+        /** Each producer has connections of its own, as Kafka's have. */
+        private void produceWithSdk(Mode mode, String codec) {
+            try (var client = connect();
+                    var producer = client.producer(Serdes.bytes(), Serdes.bytes())
+                            .compression(CompressionCodec.valueOf(codec.toUpperCase(Locale.ROOT)))
+                            .build()) {
+                while (running) {
+                    var sent = producer.send(topic, key(), event()).whenComplete((metadata, failure) -> {
+                        if (failure != null) {
+                            exit(failure);
+                        }
+                    });
+                    if (mode == Mode.SYNCHRONOUS) {
+                        sent.get();
+                    } else if (mode == Mode.PACED) {
+                        Thread.sleep(PAUSE.toMillis());
+                    }
+                }
+            } catch (Exception e) {
+                exit(e);
+            }
+        }
+
         /** The key is the time of sending, from which the consumer computes the latency. */
+        private static byte[] key() {
+            return ByteBuffer.allocate(Long.BYTES).putLong(System.nanoTime()).array();
+        }
+
+        private static byte[] event() {
+            return EVENTS.get(ThreadLocalRandom.current().nextInt(EVENTS.size()));
+        }
+
         private Future<?> send(KafkaProducer<byte[], byte[]> producer) {
-            byte[] key = ByteBuffer.allocate(Long.BYTES).putLong(System.nanoTime()).array();
-            byte[] value = EVENTS.get(ThreadLocalRandom.current().nextInt(EVENTS.size()));
-            return producer.send(new ProducerRecord<>(topic, key, value), (metadata, failure) -> {
+            return producer.send(new ProducerRecord<>(topic, key(), event()), (metadata, failure) -> {
                 if (failure != null) {
                     exit(failure);
                 }
@@ -507,22 +621,40 @@ public final class Load {
             }
         }
 
-        private int count(ConsumerRecords<byte[], byte[]> records) {
-            long now = System.nanoTime();
-            long bytes = 0;
-            for (var record : records) {
-                bytes += record.value().length;
-                step.latencies.recordValue(now - ByteBuffer.wrap(record.key()).getLong());
+        private void consumeWithSdk() {
+            try (var client = connect();
+                    var consumer = client.consumer(Serdes.bytes(), Serdes.bytes()).build()) {
+                consumer.assignTopic(topic);
+                while (running) {
+                    count(consumer.poll(POLL_TIMEOUT), record -> record.key(), record -> record.value());
+                }
+            } catch (Exception e) {
+                exit(e);
             }
-            step.count(now, records.count(), bytes);
-            return records.count();
+        }
+
+        private int count(ConsumerRecords<byte[], byte[]> records) {
+            return count(records, record -> record.key(), record -> record.value());
+        }
+
+        private <R> int count(Iterable<R> records, Function<R, byte[]> key, Function<R, byte[]> value) {
+            long now = System.nanoTime();
+            int count = 0;
+            long bytes = 0;
+            for (R record : records) {
+                count++;
+                bytes += value.apply(record).length;
+                step.latencies.recordValue(now - ByteBuffer.wrap(key.apply(record)).getLong());
+            }
+            step.count(now, count, bytes);
+            return count;
         }
     }
 
     /** One measurement. Thread-safe. */
     private static final class Step {
         private final long start;
-        private final long end;
+        private volatile long end;
         private final LongAdder allBytes = new LongAdder();
         private final LongAdder measuredRecords = new LongAdder();
         private final LongAdder measuredBytes = new LongAdder();
@@ -555,7 +687,7 @@ public final class Load {
                 exit(thrown);
             }
             long now = System.nanoTime();
-            count(now, 1, TUNED_VALUE_BYTES);
+            count(now, 1, workload.valueBytes());
             if (workload.rate() > 0 && due - start >= 0) {
                 latencies.recordValue(now - due);
             }

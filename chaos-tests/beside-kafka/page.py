@@ -26,12 +26,14 @@ So CPU time limits all systems, and the ratios say more about other machines tha
 raftlog acknowledges a record after an fsync on a majority. *Kafka with fsync* has `log.flush.interval.messages=1`, which
 matches that guarantee. *Kafka, page cache* has Kafka's default, which acknowledges records that are only in memory.
 
-* **Everyday rows** have Kafka's client with its default settings, 48 partitions, keys, JSON events of about 120 bytes, and one
+* **Everyday rows** have a client with its default settings, 48 partitions, keys, JSON events of about 120 bytes, and one
   consumer at the tail. They count what that consumer receives. A transaction has three records.
 * **Queues** have the same events in one partition, and Kafka's share consumers with their defaults. A producer keeps a backlog
   of 50,000 records.
 * **Tuned rows** have one producer and no consumer, records of 1 KiB without keys, and batches of 64 KiB. An MB has 1,000,000
   bytes of values.
+* **A light writer** sends 100 records/s to a topic of its own. Each node then has the limits of a cloud's default disk:
+  125 MB/s and 3,000 operations a second.
 
 {rounds} In the charts, each row has its own scale.
 
@@ -75,7 +77,8 @@ All other settings are addresses and directories.
   compilers use less than {compilers:.0%} of the CPU time. The next step is the result, if they stay below that share.
   Everyday and idle rows have longer steps. A step in which Kafka removes the files of an earlier topic does not count.
 * An outage begins with `kill -9`. If all nodes are killed, they are started again at once. It ends when Kafka's admin client
-  has the end offset of every partition. That client retries within 100 ms.
+  has the end offset of every partition. If some partitions are busy, it ends when their producer has written to each again.
+  Both clients retry within 100 ms.
 
 To measure again on a quiet machine, and to write this page:
 
@@ -119,9 +122,11 @@ SECTIONS = [
     Section("Tuned writing", "mb_s", "MB/s, more is better", saturated("produce")),
     Section("Tuned median latency", "p50_ms", "ms until the acknowledgement, less is better", paced("produce")),
     Section("Tuned p99 latency", "p99_ms", "ms until the acknowledgement, less is better", paced("produce")),
+    Section("Median of a light writer", "p50_ms", "ms until the acknowledgement, less is better", paced("light")),
+    Section("p99 of a light writer", "p99_ms", "ms until the acknowledgement, less is better", paced("light")),
     Section("Reading", "mb_s", "MB/s, more is better", lambda row: row.command == "consume"),
     Section("Idle CPU", "core_percent", "% of a core for each node, less is better", lambda row: row.command == "idle"),
-    Section("Outages", "seconds", "seconds until all partitions respond, less is better",
+    Section("Outages", "seconds", "seconds until the partitions respond, less is better",
             lambda row: row.command in ("failover", "restart")),
 ]
 

@@ -20,6 +20,13 @@ class Row(NamedTuple):
     partitions: int = 8
     rate: int = 0
     tls: bool = False
+    busy: int = 0  # If not 0, an outage ends when this many partitions, which a producer uses, take records again.
+
+    cloud_disk = False
+
+    @property
+    def has_sdk(self):
+        return self.command in ("produce", "consume")
 
     @property
     def arguments(self):
@@ -31,7 +38,7 @@ class Row(NamedTuple):
 
 
 class EverydayRow(NamedTuple):
-    """A workload of Kafka's client with its defaults, keys, and a consumer at the tail. Load.java has the modes."""
+    """A workload of a client with its defaults, keys, and a consumer at the tail. Load.java has the modes."""
 
     title: str
     mode: str
@@ -40,7 +47,11 @@ class EverydayRow(NamedTuple):
 
     command = "everyday"
     partitions = 48
-    tls = False
+    tls = cloud_disk = False
+
+    @property
+    def has_sdk(self):
+        return self.mode != "TRANSACTIONAL"
 
     @property
     def arguments(self):
@@ -59,12 +70,28 @@ class QueueRow(NamedTuple):
 
     command = "queue"
     partitions = 1
-    tls = False
-    is_paced = False
+    tls = cloud_disk = has_sdk = is_paced = False
 
     @property
     def arguments(self):
         return [self.workers]
+
+
+class LightRow(NamedTuple):
+    """A producer of 100 records/s on a topic of its own, while another one writes at a fixed rate, or a node copies its replicas."""
+
+    title: str
+    mb_s: int = 0
+    refill: bool = False
+
+    command = "light"
+    partitions = 12
+    cloud_disk = is_paced = True
+    tls = has_sdk = False
+
+    @property
+    def arguments(self):
+        return [self.mb_s]
 
 
 ROWS = {
@@ -83,12 +110,19 @@ ROWS = {
     "idle": Row("1,000 partitions", "idle", partitions=1_000),
     "failover": Row("1,000 partitions, one node killed", "failover", partitions=1_000),
     "restart": Row("1,000 partitions, all killed", "restart", partitions=1_000),
+    "failover-busy": Row("10 busy among 1,000, one node killed", "failover", partitions=1_000, busy=10),
+    "restart-busy": Row("10 busy among 1,000, all killed", "restart", partitions=1_000, busy=10),
+    "failover-10": Row("10 busy partitions, one node killed", "failover", partitions=10, busy=10),
+    "restart-10": Row("10 busy partitions, all killed", "restart", partitions=10, busy=10),
     "idle-2400": Row("2,400 partitions", "idle", partitions=2_400),
     "failover-2400": Row("2,400 partitions, one node killed", "failover", partitions=2_400),
     "restart-2400": Row("2,400 partitions, all killed", "restart", partitions=2_400),
     "tls": Row("mutual TLS", tls=True),
     "read-tls": Row("mutual TLS", "consume", tls=True),
+    "light": LightRow("alone"),
+    "light-beside-writer": LightRow("beside a writer of 40 MB/s", mb_s=40),
+    "light-beside-refill": LightRow("beside the refill of a node", refill=True),
 }
 
-# TLS needs clusters of its own, and so another warm-up. Thousands of partitions take many minutes.
-DEFAULT_ROWS = [name for name, row in ROWS.items() if not row.tls and row.partitions <= 1_000]
+# Limiting a disk needs root. Thousands of partitions take many minutes.
+DEFAULT_ROWS = [name for name, row in ROWS.items() if not row.cloud_disk and row.partitions <= 1_000]
