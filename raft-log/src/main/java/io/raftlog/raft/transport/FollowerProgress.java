@@ -213,8 +213,8 @@ final class FollowerProgress {
             state = State.REPLICATE;
         }
         // The reply to a heartbeat has no match index. But the logs match up to the previous entry, and a follower
-        // commits only what it
-        // has forced. Otherwise a lost reply would make the follower of an idle group seem to lag for ever.
+        // commits only what it has forced. Otherwise a lost reply would make the follower of an idle group seem to lag
+        // for ever.
         long matched = Math.max(durableIndex, Math.min(request.previousIndex(), followerCommitIndex));
         if (matched <= matchIndex) {
             return false;

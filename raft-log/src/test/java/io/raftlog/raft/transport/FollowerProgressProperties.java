@@ -31,6 +31,7 @@ class FollowerProgressProperties {
         STEP,
         DELIVER,
         REPLY,
+        FORCE,
         BREAK,
         REFUSE_FOR_SPACE,
         COMMIT,
@@ -50,7 +51,7 @@ class FollowerProgressProperties {
     }
 
     @Property
-    void theMatchIndexIsNeverBeyondTheCommonPrefix(
+    void theMatchIndexIsNeverBeyondTheDurableCommonPrefix(
             @ForAll @IntRange(max = 6) int common,
             @ForAll @IntRange(max = 6) int stale,
             @ForAll @IntRange(max = 6) int missing,
@@ -60,6 +61,7 @@ class FollowerProgressProperties {
             long before = pair.progress.matchIndex();
             pair.on(event);
             assertThat(pair.progress.matchIndex()).as("the match index").isBetween(before, pair.commonPrefix() - 1L);
+            assertThat(pair.progress.matchIndex()).as("the match index").isLessThan(pair.forcedEntries);
             assertThat(pair.progress.nextIndex()).isBetween(pair.progress.matchIndex() + 1, (long) pair.leader.size());
         }
     }
@@ -159,6 +161,7 @@ class FollowerProgressProperties {
         final List<Reply> replies = new ArrayList<>();
         long commit = NONE;
         long followerCommit = NONE;
+        long forcedEntries;
         long now;
         long heartbeatAt = HEARTBEAT_NANOS;
         long noSpaceUntil;
@@ -169,6 +172,7 @@ class FollowerProgressProperties {
             leader.addAll(Collections.nCopies(common + missing, 1));
             follower.addAll(Collections.nCopies(common, 1));
             follower.addAll(Collections.nCopies(stale, 2));
+            forcedEntries = follower.size();
             progress = new FollowerProgress(leader.size(), now);
             leader.add(LEADER_TERM);
         }
@@ -196,6 +200,7 @@ class FollowerProgressProperties {
                         replies.remove(amount % replies.size()).handle().run();
                     }
                 }
+                case FORCE -> forcedEntries = follower.size();
                 case BREAK -> breakConnection();
                 case REFUSE_FOR_SPACE -> {
                     if (!requests.isEmpty()) {
@@ -212,6 +217,7 @@ class FollowerProgressProperties {
         void settle() {
             for (int round = 0; ; round++) {
                 assertThat(round).as("rounds until the follower is caught up").isLessThan(1_000);
+                forcedEntries = follower.size();
                 long waitNanos = progress.waitNanos(view(), now);
                 if (waitNanos <= 0) {
                     step(Integer.MAX_VALUE);
@@ -261,12 +267,16 @@ class FollowerProgressProperties {
                 if (index >= follower.size() || !follower.get(index).equals(leader.get(index))) {
                     follower.subList(index, follower.size()).clear();
                     follower.add(leader.get(index));
+                    forcedEntries = Math.min(forcedEntries, index);
                 }
             }
-            followerCommit =
-                    Math.max(followerCommit, Math.min(sent.commitIndex(), Math.max(previous, request.lastIndex())));
-            long committed = followerCommit;
-            replies.add(new Reply(request, () -> progress.onAccepted(request, request.lastIndex(), committed)));
+            replies.add(new Reply(request, () -> {
+                // The reply to entries waits for their force. The reply to a heartbeat waits for nothing.
+                forcedEntries = Math.max(forcedEntries, request.lastIndex() + 1);
+                long matched = Math.min(Math.max(previous, request.lastIndex()), forcedEntries - 1);
+                followerCommit = Math.max(followerCommit, Math.min(sent.commitIndex(), matched));
+                progress.onAccepted(request, request.lastIndex(), followerCommit);
+            }));
         }
 
         private void breakConnection() {
