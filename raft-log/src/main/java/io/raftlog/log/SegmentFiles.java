@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
  * <p>Immutable.
  */
 public record SegmentFiles(Path directory, long baseOffset) {
+    private static final int DIGITS = 20;
     private static final Pattern LOG = Pattern.compile("(\\d{20})\\.log");
     private static final Pattern INDEX = Pattern.compile("(\\d{20})\\.(?:index|timeindex|txnindex|checksum)");
     private static final Pattern SWAPPED = Pattern.compile("(\\d{20})\\.log\\.swap");
@@ -58,7 +59,9 @@ public record SegmentFiles(Path directory, long baseOffset) {
     }
 
     private Path named(String suffix) {
-        return directory.resolve(String.format("%020d", baseOffset) + suffix);
+        // String.format would be slow for each read, and would use the digits of the default locale.
+        String digits = Long.toString(baseOffset);
+        return directory.resolve("0".repeat(DIGITS - digits.length()) + digits + suffix);
     }
 
     static boolean isTemporary(String name) {
