@@ -7,6 +7,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.gate.Marks;
 import io.raftlog.raft.gate.StartGate;
+import io.raftlog.raft.journal.JournalFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -121,6 +122,6 @@ class ShortenedReplicaTest {
     private static void loseHalf(Path raftDirectory) throws IOException {
         Path journal = StartGate.journalsIn(raftDirectory).resolve("partitions.0");
         byte[] bytes = Files.readAllBytes(journal);
-        Files.write(journal, Arrays.copyOf(bytes, bytes.length / 2));
+        Files.write(journal, Arrays.copyOf(bytes, JournalFiles.usedBytes(bytes) / 2));
     }
 }

@@ -327,7 +327,13 @@ final class HistoryRun {
         }
         List<Path> all = List.copyOf(files.keySet());
         for (Path file : damage.all() ? all : List.of(all.get(random.nextInt(all.size())))) {
-            damageFile(nodeId, file, Objects.requireNonNull(files.get(file)).length, damage.harm(), moment);
+            byte[] content = Objects.requireNonNull(files.get(file));
+            int size = content.length;
+            // Damage to a journal's preallocated zeros would test nothing.
+            while (Step.FileKind.JOURNAL.includes(file) && size > 0 && content[size - 1] == 0) {
+                size--;
+            }
+            damageFile(nodeId, file, size, damage.harm(), moment);
         }
     }
 

@@ -46,6 +46,15 @@ public final class Journal implements AutoCloseable {
     private static final int MAX_BATCH_BYTES = 4 << 20;
 
     /**
+     * Preallocates a file's next part. A force that changes a file's size must also commit the file system's own journal, which takes several
+     * writes, and waits for the data of other files. {@code fallocate} would not help, because the first write to each block changes metadata too.
+     */
+    private static final ByteBuffer ZEROS = ByteBuffer.allocate(1 << 20).asReadOnlyBuffer();
+
+    /** A file is preallocated in at least this many steps, so that a small journal stays small. */
+    private static final int MIN_PREALLOCATIONS = 256;
+
+    /**
      * @param writer writes the batches; it gets one task at a time
      * @param forces writes and forces the entry data that is not journaled, and forces the rest in the background
      * @param saves saves the logs of a full file
@@ -60,6 +69,8 @@ public final class Journal implements AutoCloseable {
 
         volatile @Nullable DiskFile file;
         long position;
+        /** The file's length, which includes preallocated zeros and the records of an earlier pass. */
+        long size;
 
         JournalFile(Path path) {
             this.path = path;
@@ -205,9 +216,18 @@ public final class Journal implements AutoCloseable {
             target.file = file;
             disk.syncDirectory(directory);
         }
+        long bytes = records.stream().mapToLong(ByteBuffer::remaining).sum();
+        long end = target.position + bytes;
+        int zeros = (int) Math.min(ZEROS.capacity(), fileBytes / MIN_PREALLOCATIONS);
+        // Zeros would double the writes of large batches, and save no commit.
+        if (end > target.size && bytes < zeros) {
+            records.add(ZEROS.slice(0, zeros));
+            target.size = end + zeros;
+        }
         file.write(records, target.position);
         file.force();
-        target.position += records.stream().mapToLong(ByteBuffer::remaining).sum();
+        target.position = end;
+        target.size = Math.max(target.size, end);
     }
 
     /** Forgets a log that was saved and closed. */

@@ -25,7 +25,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
 /**
  * Reads the journals that a crash has left, and replays their records on each {@link SavedLog}.
  *
- * <p>A journal file has no valid end: after the last batch come a torn write or the records of an earlier pass. So the
+ * <p>A journal file has no valid end: after the last batch come zeros, a torn write or the records of an earlier pass. So the
  * whole file is searched, and reading continues after damage. A log takes its records in sequence, up to the first that
  * is missing. The result is a state that the log once had. Whether that state is recent enough is the start gate's
  * decision.

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -75,6 +76,21 @@ class JournalTest {
         assertThat(appends).allSatisfy(append -> assertThat(append).isCompletedWithValue(0L));
         assertThat(forced).containsExactly("force " + FIRST_FILE);
         assertThat(dataForces).isZero();
+    }
+
+    @Test
+    void smallAppendsRarelyChangeTheSizeOfAFile() throws IOException {
+        int log = open(0, journal("roomy", 256 * 10_000));
+        var sizes = new HashSet<Integer>();
+
+        for (int i = 0; i < 200; i++) {
+            CompletableFuture<Long> append = append(log, SMALL);
+            run(writer);
+            assertThat(append).isCompleted();
+            sizes.add(disk.contentOf(DIRECTORY.resolve("roomy.0")).length);
+        }
+
+        assertThat(sizes).hasSizeBetween(2, 4);
     }
 
     @Test
