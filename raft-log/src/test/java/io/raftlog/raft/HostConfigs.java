@@ -2,6 +2,7 @@ package io.raftlog.raft;
 
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.format.Format;
+import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
@@ -50,6 +51,24 @@ public final class HostConfigs {
                 raftLog,
                 () -> Format.NEWEST_LEVEL,
                 nodes);
+    }
+
+    /** A host on the given disk, which must not halt. */
+    public static RaftHost.Config on(Disk disk, Path directory, RaftMember member, Duration electionTimeout) {
+        return new RaftHost.Config(
+                member.nodeId(),
+                disk,
+                directory,
+                member.address(),
+                NodeBudgets.ofHeap(),
+                PeerRoutes.DIRECT,
+                electionTimeout,
+                (reason, cause) -> {
+                    throw new AssertionError(reason, cause);
+                },
+                RaftLogPolicy.DEFAULT,
+                () -> Format.NEWEST_LEVEL,
+                new AnyNode(""));
     }
 
     /** A cluster that contains every node id. */

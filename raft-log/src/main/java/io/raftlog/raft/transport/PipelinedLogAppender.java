@@ -6,6 +6,7 @@ import io.raftlog.raft.NoSpaceException;
 import io.raftlog.raft.transport.FollowerProgress.Action;
 import io.raftlog.raft.transport.FollowerProgress.Leader;
 import io.raftlog.raft.transport.FollowerProgress.Request;
+import io.raftlog.raft.workaround.DirectCommit;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -518,10 +519,12 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             advanced = progress.onAccepted(request, reply.getMatchIndex(), reply.getFollowerCommit());
             publishIndexes();
         }
-        if (advanced) {
-            // Report the new match index before the bookkeeping below, because this reply may commit entries that
-            // clients are waiting for.
+        // Report the new match index before the bookkeeping below, because this reply may commit entries that clients
+        // are waiting for.
+        if (advanced && ((AppendValidator) getServer().getStateMachine()).isSavingVote()) {
             getLeaderState().onFollowerSuccessAppendEntries(getFollower());
+        } else if (advanced) {
+            DirectCommit.onMatch(getServer(), getLeaderState(), getFollower());
         }
         rounds.accepted(this, request.callId());
         getLeaderState().onFollowerCommitIndex(getFollower(), reply.getFollowerCommit());

@@ -40,7 +40,9 @@ public interface LogOwner {
         var owner = new LogOwner() {
             @Override
             public void flushed() {
-                RatisInternals.invoke(commit, replica);
+                if (DirectCommit.mayCommitAfterFlush(replica)) {
+                    RatisInternals.invoke(commit, replica);
+                }
             }
 
             @Override

@@ -196,6 +196,21 @@ class QuietThreadsTest {
         assertThat(sleepsOf(PER_GROUP_THREAD) - before).isLessThan(ENTRIES / 10);
     }
 
+    /** Plain Ratis wakes this thread for the leader's flush and for each follower's reply. */
+    @Test
+    void aLeadersEventThreadWakesAtMostOnceForAnEntry() throws Exception {
+        List<RaftMember> members = startGroup(NEVER);
+        long before = sleepsOf("-LeaderStateImpl");
+        assertThat(before).isPositive();
+
+        for (int entry = 0; entry < ENTRIES; entry++) {
+            propose(members);
+        }
+
+        // It still commits an entry that a follower has forced before the leader.
+        assertThat(sleepsOf("-LeaderStateImpl") - before).isLessThan(ENTRIES + ENTRIES / 10);
+    }
+
     /** The total number of waits of all threads whose name contains this text. */
     private long sleepsOf(String name) {
         return Stream.of(threads.dumpAllThreads(false, false))

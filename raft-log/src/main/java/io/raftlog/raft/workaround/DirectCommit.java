@@ -1,0 +1,65 @@
+package io.raftlog.raft.workaround;
+
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+
+/**
+ * Advances a leader's commit index on the thread that has read a follower's reply, which serves all groups.
+ *
+ * <p>Defect: each leader commits on a thread of its own, which is woken by its own flush and by each follower's reply. That is up to three
+ * thread switches for an entry, and only one of them commits it. Ratis 3.3.0 · Upstream: none found · Test: {@code DirectCommitTest}, {@code QuietThreadsTest}
+ */
+public final class DirectCommit {
+    private static final Class<?> LEADER = RatisInternals.type("LeaderStateImpl");
+    private static final Method IS_RUNNING = RatisInternals.method(LEADER, "isRunning");
+    private static final Method UPDATE_COMMIT = RatisInternals.method(LEADER, "updateCommit");
+    private static final Method TRANSFER =
+            RatisInternals.method(RatisInternals.type("RaftServerImpl"), "getTransferLeadership");
+    private static final Method CONTINUE_TRANSFER = RatisInternals.method(
+            RatisInternals.type("TransferLeadership"), "onFollowerAppendEntriesReply", FollowerInfo.class);
+
+    private DirectCommit() {}
+
+    /**
+     * Replaces {@link LeaderState#onFollowerSuccessAppendEntries}. Takes the replica's lock, so the caller must not use it while that is held
+     * for I/O. A change of members stays with Ratis' thread, because its commit may stop the leader.
+     */
+    public static void onMatch(RaftServer.Division replica, LeaderState leader, FollowerInfo follower) {
+        if (leader.isFollowerBootstrapping(follower) || !tryCommit(replica, leader, follower.getMatchIndex())) {
+            leader.onFollowerSuccessAppendEntries(follower);
+        } else {
+            RatisInternals.invoke(CONTINUE_TRANSFER, RatisInternals.query(TRANSFER, replica), follower);
+        }
+    }
+
+    private static boolean tryCommit(RaftServer.Division replica, LeaderState leader, long matchIndex) {
+        synchronized (replica) {
+            long commitIndex = replica.getRaftLog().getLastCommittedIndex();
+            if (replica.getRaftConf().getLogEntryIndex() > commitIndex
+                    || !(boolean) RatisInternals.query(IS_RUNNING, leader)) {
+                return false;
+            }
+            if (matchIndex > commitIndex) {
+                RatisInternals.invoke(UPDATE_COMMIT, leader);
+            }
+            return true;
+        }
+    }
+
+    /**
+     * Whether the flush that a replica has just completed may commit an entry. If it cannot, a follower's reply must still come, and {@link
+     * #onMatch} then sees the flush.
+     */
+    static boolean mayCommitAfterFlush(RaftServer.Division replica) {
+        long[] matchIndexes = replica.getInfo().getFollowerMatchIndices();
+        if (matchIndexes == null) {
+            return false; // A new leader flushes its first entry later.
+        }
+        long commitIndex = replica.getRaftLog().getLastCommittedIndex();
+        return Arrays.stream(matchIndexes).anyMatch(matchIndex -> matchIndex > commitIndex)
+                || replica.getRaftConf().getCurrentPeers().size() == 1;
+    }
+}

@@ -1,0 +1,82 @@
+package io.raftlog.raft.workaround;
+
+import static io.raftlog.raft.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftlog.log.disk.ForwardingDisk;
+import io.raftlog.raft.HostConfigs;
+import io.raftlog.raft.LoopbackMembers;
+import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.host.RaftHost;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** In a group of two, an entry needs the leader's force and the follower's reply. Either may come last. */
+class DirectCommitTest {
+    private static final UUID GROUP = new UUID(31, 5);
+    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    /** An election timeout so long that no heartbeat makes up for a missed commit. */
+    private static final Duration NEVER = Duration.ofMinutes(10);
+
+    @TempDir
+    private Path folder;
+
+    private final List<RaftMember> members = LoopbackMembers.of(2);
+    private volatile CompletableFuture<Void> slowForce = CompletableFuture.completedFuture(null);
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void theLastForceCommitsTheEntry(boolean leaderIsSlow) throws IOException {
+        try (RaftHost leader = start(members.get(0), leaderIsSlow);
+                RaftHost follower = start(members.get(1), !leaderIsSlow)) {
+            follower.addGroup(GROUP, members);
+            follower.yieldFirstElection(GROUP);
+            leader.addGroup(GROUP, members);
+            assertThat(submit(leader)).succeedsWithin(DEADLINE);
+            RaftServer.Division replica = leader.raftServer().getDivision(RaftGroupId.valueOf(GROUP));
+            long committed = replica.getRaftLog().getLastCommittedIndex();
+            slowForce = new CompletableFuture<>();
+
+            CompletableFuture<ByteBuffer> reply = submit(leader);
+            try {
+                await().until(() -> committed
+                        < (leaderIsSlow
+                                ? replica.getInfo().getFollowerMatchIndices()[0]
+                                : replica.getRaftLog().getFlushIndex()));
+                assertThat(replica.getRaftLog().getLastCommittedIndex()).isEqualTo(committed);
+            } finally {
+                slowForce.complete(null);
+            }
+
+            assertThat(reply).succeedsWithin(DEADLINE);
+        }
+    }
+
+    private CompletableFuture<ByteBuffer> submit(RaftHost host) {
+        return host.submit(GROUP, members, ByteBuffer.allocate(1), DEADLINE);
+    }
+
+    private RaftHost start(RaftMember member, boolean slow) throws IOException {
+        var disk = new ForwardingDisk() {
+            @Override
+            protected void onForce() {
+                if (slow) {
+                    slowForce.join();
+                }
+            }
+        };
+        return RaftHost.start(
+                HostConfigs.on(disk, folder.resolve("node-" + member.nodeId()), member, NEVER),
+                group -> (position, command) -> command.duplicate());
+    }
+}
