@@ -32,7 +32,7 @@ matches that guarantee. *Kafka, page cache* has Kafka's default, which acknowled
   of 50,000 records.
 * **Tuned rows** have one producer and no consumer, records of 1 KiB without keys, and batches of 64 KiB. An MB has 1,000,000
   bytes of values.
-* **A light writer** sends 100 records/s to a topic of its own. Each node then has the limits of a cloud's default disk:
+* **A light writer** sends 100 records/s to a topic of its own. Each node then has *a cloud's disk*, which is limited to
   125 MB/s and 3,000 operations a second.
 
 {rounds} In the charts, each row has its own scale.

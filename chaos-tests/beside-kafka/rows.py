@@ -44,10 +44,11 @@ class EverydayRow(NamedTuple):
     mode: str
     producers: int = 1
     codec: str = "none"
+    cloud_disk: bool = False
 
     command = "everyday"
     partitions = 48
-    tls = cloud_disk = False
+    tls = False
 
     @property
     def has_sdk(self):
@@ -99,6 +100,7 @@ ROWS = {
     "lz4": EverydayRow("one producer at full speed, lz4", "ASYNCHRONOUS", codec="lz4"),
     "synchronous": EverydayRow("32 synchronous producers", "SYNCHRONOUS", 32),
     "fleet": EverydayRow("20 producers, 50 records/s each", "PACED", 20),
+    "fleet-cloud": EverydayRow("the same on a cloud's disk", "PACED", 20, cloud_disk=True),
     "transactions-16": EverydayRow("16 transactional producers", "TRANSACTIONAL", 16),
     "transactions-1": EverydayRow("one transactional producer", "TRANSACTIONAL"),
     "queue-1": QueueRow("one worker", 1),
