@@ -32,8 +32,6 @@
   <logger name="org.apache.ratis.client.impl.OrderedAsync" level="OFF"/>
   <!-- Ratis names a group's MBean by six bytes of its id, so the names of partitions collide. Nothing reads the MBeans. -->
   <logger name="org.apache.ratis.util.JmxRegister" level="OFF"/>
-  <!-- It reports failed writes of raft-meta.conf, which nothing reads. -->
-  <logger name="org.apache.ratis.server.storage.RaftStorage" level="OFF"/>
   <!-- Warns if there is only a loopback interface. Netty then uses random bytes for channel ids, which is harmless. -->
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <!-- Kafka's library logs a dozen lines whenever the group coordinator starts or stops. The node logs one. -->

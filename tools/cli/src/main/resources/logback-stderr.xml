@@ -13,8 +13,6 @@
   <logger name="org.apache.ratis.client.impl.OrderedAsync" level="OFF"/>
   <!-- Ratis names a group's MBean by six bytes of its id, so the names of partitions collide. Nothing reads the MBeans. -->
   <logger name="org.apache.ratis.util.JmxRegister" level="OFF"/>
-  <!-- It reports failed writes of raft-meta.conf, which nothing reads. -->
-  <logger name="org.apache.ratis.server.storage.RaftStorage" level="OFF"/>
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <logger name="org.apache.kafka.coordinator.common.runtime" level="WARN"/>
   <logger name="org.apache.kafka.server.util.timer" level="WARN"/>

@@ -59,7 +59,7 @@ public final class GroupActivity {
         this.nanoTime = nanoTime;
     }
 
-    /** Records that the group applies a command, or that a producer has found no leader in it. */
+    /** Records that the group applies a command, did so shortly before a crash, or that a producer has found no leader in it. */
     public void used(UUID group) {
         usedAtNanos.put(group, nanoTime.getAsLong());
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests recovery after one copy of the vote, and both of Ratis' own files, were torn on all members of a group. */
+/** Starts the members of a group from what a crash has left, in which one copy of the vote, and Ratis' own files, may be torn. */
 class TornVotesTest {
     private static final UUID GROUP = new UUID(17, 42);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -54,7 +54,9 @@ class TornVotesTest {
             Path group = torn.resolve(node + "/" + GROUP);
             Files.write(group.resolve(VoteFile.FILE), new byte[VoteFile.COPY_BYTES], StandardOpenOption.WRITE);
             tear(group.resolve("current/raft-meta"), node);
-            tear(group.resolve("current/raft-meta.conf"), node);
+            // Version 0.9.0 let Ratis force this file in each term.
+            assertThat(group.resolve("current/raft-meta.conf")).doesNotExist();
+            Files.writeString(group.resolve("current/raft-meta.conf"), "torn");
         }
         applied.clear();
         run(torn, hosts -> {
@@ -62,6 +64,23 @@ class TornVotesTest {
             submit(hosts.get(0), COMMANDS);
             awaitAll(COMMANDS + 1);
         });
+    }
+
+    @Test
+    void aGroupThatWasWrittenBeforeTheCrashIsBusyBeforeItHasALeader() throws Exception {
+        Path live = folder.resolve("live");
+        run(live, hosts -> {
+            elect(hosts.get(0));
+            copy(live, folder.resolve("idle"));
+            submit(hosts.get(0), 0);
+            awaitAll(1);
+            copy(live, folder.resolve("written"));
+        });
+        for (String left : List.of("idle", "written")) {
+            try (RaftHost alone = start(folder.resolve(left + "/1"), members.get(0))) {
+                assertThat(alone.activity().isBusy(GROUP)).as(left).isEqualTo(left.equals("written"));
+            }
+        }
     }
 
     private interface Scenario {

@@ -33,6 +33,7 @@ import io.raftlog.raft.workaround.BoundedClose;
 import io.raftlog.raft.workaround.ExpectedCloses;
 import io.raftlog.raft.workaround.NewReplicaVotes;
 import io.raftlog.raft.workaround.PausedGroups;
+import io.raftlog.raft.workaround.RatisFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -169,6 +170,11 @@ public final class RaftHost implements AutoCloseable {
             throw e;
         }
         try {
+            for (RaftGroupId group : host.server.getGroupIds()) {
+                RatisFiles.detach(
+                        host.server.getDivision(group),
+                        config.directory().resolve(group.getUuid().toString()));
+            }
             host.server.start();
             host.watchdog.start();
             host.leaderlessGroups.start();

@@ -8,6 +8,7 @@ import io.raftlog.raft.journal.Journal;
 import io.raftlog.raft.journal.JournaledRaftLog;
 import io.raftlog.raft.journal.ReplicaLog;
 import io.raftlog.raft.workaround.LogOwner;
+import io.raftlog.raft.workaround.RatisFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -90,8 +91,10 @@ public final class Journals implements AutoCloseable {
     /** See {@link RatisStateMachine.LogOpener}. */
     public ReplicaLog open(RatisStateMachine machine, RaftStorage storage) throws IOException {
         Journal journal = machine instanceof RatisLogBackedStateMachine ? partitions : metadata;
-        ReplicaLog log = ReplicaLog.open(disk, storage.getStorageDir().getRoot().toPath(), journal, machine);
+        Path directory = storage.getStorageDir().getRoot().toPath();
+        ReplicaLog log = ReplicaLog.open(disk, directory, journal, machine);
         RaftServer.Division division = machine.group().division();
+        RatisFiles.detach(division, directory);
         LogOwner.replaceLog(
                 division,
                 owner -> new JournaledRaftLog(

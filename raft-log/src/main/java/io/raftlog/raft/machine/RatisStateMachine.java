@@ -141,6 +141,32 @@ public class RatisStateMachine extends BaseStateMachine
     @Override
     public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage) throws IOException {
         super.initialize(server, groupId, storage);
+        try {
+            open(server, groupId, storage);
+        } catch (IOException | RuntimeException e) {
+            // Ratis forgets a replica that fails to start, without closing it. Its lock would keep the group from being
+            // opened again.
+            try (storage;
+                    mark) {
+                abandon();
+            } catch (IOException | RuntimeException closing) {
+                e.addSuppressed(closing);
+            }
+            throw e;
+        }
+    }
+
+    /** Releases what {@link #open} has acquired. Nothing was appended or applied, so nothing is saved. */
+    private void abandon() {
+        closed = true;
+        checkpointer.remove(check);
+        checkpoints = null;
+        discardLog();
+        log = null;
+        machine.closed();
+    }
+
+    private void open(RaftServer server, RaftGroupId groupId, RaftStorage storage) throws IOException {
         votes = VoteFile.open(disk, storage.getStorageDir().getRoot().toPath());
         getLifeCycle().transition(LifeCycle.State.STARTING);
         var opened = new RatisGroup(server, groupId, clusterLevel, this::wakeCheck);
@@ -155,6 +181,12 @@ public class RatisStateMachine extends BaseStateMachine
         mark.flushed(entries.id(), entries.flushedSequence());
         entries.onFlush(sequence -> mark.flushed(entries.id(), sequence));
         log = entries;
+        // Commands after the checkpoint mean that clients were writing shortly before a crash, and probably wait for
+        // this group's election.
+        if (entries.entries(started.last().getIndex() + 1, entries.endIndex()).stream()
+                .anyMatch(LogEntryProto::hasStateMachineLogEntry)) {
+            activity.used(groupId.getUuid());
+        }
         machine.recovered(LongStream.iterate(
                         mark.committed().index(),
                         index -> index > started.last().getIndex(),

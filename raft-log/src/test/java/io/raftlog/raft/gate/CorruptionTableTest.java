@@ -123,7 +123,7 @@ class CorruptionTableTest {
                         INTACT),
                 new Row(
                         "Ratis' raft-meta.conf damaged",
-                        files -> files.flip(files.current().resolve("raft-meta.conf"), 0),
+                        files -> Files.writeString(files.current().resolve("raft-meta.conf"), "torn"),
                         INTACT),
                 new Row("Ratis' directory deleted", files -> files.delete(files.current()), INTACT),
                 new Row("Raft log's directory deleted", files -> files.delete(files.group()), QUARANTINED),
