@@ -521,9 +521,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         }
         // Report the new match index before the bookkeeping below, because this reply may commit entries that clients
         // are waiting for.
-        if (advanced && ((AppendValidator) getServer().getStateMachine()).isSavingVote()) {
-            getLeaderState().onFollowerSuccessAppendEntries(getFollower());
-        } else if (advanced) {
+        if (advanced) {
             DirectCommit.onMatch(getServer(), getLeaderState(), getFollower());
         }
         rounds.accepted(this, request.callId());

@@ -5,6 +5,8 @@ import java.util.Arrays;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Advances a leader's commit index on the thread that has read a follower's reply, which serves all groups.
@@ -13,6 +15,7 @@ import org.apache.ratis.server.leader.LeaderState;
  * thread switches for an entry, and only one of them commits it. Ratis 3.3.0 · Upstream: none found · Test: {@code DirectCommitTest}, {@code QuietThreadsTest}
  */
 public final class DirectCommit {
+    private static final Logger LOG = LoggerFactory.getLogger(DirectCommit.class);
     private static final Class<?> LEADER = RatisInternals.type("LeaderStateImpl");
     private static final Method IS_RUNNING = RatisInternals.method(LEADER, "isRunning");
     private static final Method UPDATE_COMMIT = RatisInternals.method(LEADER, "updateCommit");
@@ -23,10 +26,7 @@ public final class DirectCommit {
 
     private DirectCommit() {}
 
-    /**
-     * Replaces {@link LeaderState#onFollowerSuccessAppendEntries}. Takes the replica's lock, so the caller must not use it while that is held
-     * for I/O. A change of members stays with Ratis' thread, because its commit may stop the leader.
-     */
+    /** Replaces {@link LeaderState#onFollowerSuccessAppendEntries}. Takes the lock of a replica that leads with settled members. */
     public static void onMatch(RaftServer.Division replica, LeaderState leader, FollowerInfo follower) {
         if (leader.isFollowerBootstrapping(follower) || !tryCommit(replica, leader, follower.getMatchIndex())) {
             leader.onFollowerSuccessAppendEntries(follower);
@@ -36,17 +36,34 @@ public final class DirectCommit {
     }
 
     private static boolean tryCommit(RaftServer.Division replica, LeaderState leader, long matchIndex) {
-        synchronized (replica) {
-            long commitIndex = replica.getRaftLog().getLastCommittedIndex();
-            if (replica.getRaftConf().getLogEntryIndex() > commitIndex
-                    || !(boolean) RatisInternals.query(IS_RUNNING, leader)) {
-                return false;
-            }
-            if (matchIndex > commitIndex) {
-                RatisInternals.invoke(UPDATE_COMMIT, leader);
-            }
+        // Checked before the lock too: a deposed leader holds it while it forces its vote, and all groups would wait
+        // for that.
+        if (!isSettled(replica, leader)) {
+            return false;
+        }
+        if (matchIndex <= replica.getRaftLog().getLastCommittedIndex()) {
             return true;
         }
+        synchronized (replica) {
+            if (!isSettled(replica, leader)) {
+                return false;
+            }
+            try {
+                RatisInternals.invoke(UPDATE_COMMIT, leader);
+                return true;
+            } catch (RuntimeException e) {
+                LOG.warn("{}: a commit has failed, and is left to the leader's own thread", replica.getMemberId(), e);
+                return false;
+            }
+        }
+    }
+
+    /** A change of members stays with the leader's own thread, because its commit may stop the leader. */
+    private static boolean isSettled(RaftServer.Division replica, LeaderState leader) {
+        var members = replica.getRaftConf();
+        return (boolean) RatisInternals.query(IS_RUNNING, leader)
+                && members.getLogEntryIndex() <= replica.getRaftLog().getLastCommittedIndex()
+                && members.getPeer(replica.getId()) != null;
     }
 
     /**

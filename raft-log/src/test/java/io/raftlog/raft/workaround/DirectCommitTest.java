@@ -17,6 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** In a group of two, an entry needs the leader's force and the follower's reply. Either may come last. */
 class DirectCommitTest {
     private static final UUID GROUP = new UUID(31, 5);
+    private static final UUID OTHER_GROUP = new UUID(31, 6);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     /** An election timeout so long that no heartbeat makes up for a missed commit. */
     private static final Duration NEVER = Duration.ofMinutes(10);
@@ -33,21 +35,18 @@ class DirectCommitTest {
 
     private final List<RaftMember> members = LoopbackMembers.of(2);
     private volatile CompletableFuture<Void> slowForce = CompletableFuture.completedFuture(null);
+    private volatile boolean isForcing;
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void theLastForceCommitsTheEntry(boolean leaderIsSlow) throws IOException {
         try (RaftHost leader = start(members.get(0), leaderIsSlow);
                 RaftHost follower = start(members.get(1), !leaderIsSlow)) {
-            follower.addGroup(GROUP, members);
-            follower.yieldFirstElection(GROUP);
-            leader.addGroup(GROUP, members);
-            assertThat(submit(leader)).succeedsWithin(DEADLINE);
-            RaftServer.Division replica = leader.raftServer().getDivision(RaftGroupId.valueOf(GROUP));
+            RaftServer.Division replica = open(GROUP, leader, follower);
             long committed = replica.getRaftLog().getLastCommittedIndex();
             slowForce = new CompletableFuture<>();
 
-            CompletableFuture<ByteBuffer> reply = submit(leader);
+            CompletableFuture<ByteBuffer> reply = submit(leader, GROUP);
             try {
                 await().until(() -> committed
                         < (leaderIsSlow
@@ -62,15 +61,58 @@ class DirectCommitTest {
         }
     }
 
-    private CompletableFuture<ByteBuffer> submit(RaftHost host) {
-        return host.submit(GROUP, members, ByteBuffer.allocate(1), DEADLINE);
+    /** A deposed leader holds its lock while it forces a vote. */
+    @Test
+    void aLateReplyToADeposedLeaderDelaysNoOtherGroup() throws IOException {
+        try (RaftHost leader = start(members.get(0), false);
+                RaftHost follower = start(members.get(1), true)) {
+            RaftServer.Division deposed = open(GROUP, leader, follower);
+            open(OTHER_GROUP, leader, follower);
+            slowForce = new CompletableFuture<>();
+            try {
+                submit(leader, GROUP);
+                await().until(() -> isForcing);
+                assertThat(leader.stepDown(GROUP)).succeedsWithin(DEADLINE);
+
+                synchronized (deposed) {
+                    slowForce.complete(null);
+                    assertThat(submit(leader, OTHER_GROUP)).succeedsWithin(DEADLINE);
+                }
+            } finally {
+                slowForce.complete(null);
+            }
+        }
+    }
+
+    /** Returns the leader's replica, once it has committed an entry. */
+    private RaftServer.Division open(UUID group, RaftHost leader, RaftHost follower) throws IOException {
+        follower.addGroup(group, members);
+        follower.yieldFirstElection(group);
+        leader.addGroup(group, members);
+        RaftServer.Division replica = leader.raftServer().getDivision(RaftGroupId.valueOf(group));
+        assertThat(submit(leader, group)).succeedsWithin(DEADLINE);
+        // On a stalled machine the follower may have won.
+        await().ignoreExceptions().until(() -> {
+            if (follower.status(group).orElseThrow().leader()) {
+                follower.transferLeadership(group, members.get(0).nodeId(), DEADLINE)
+                        .join();
+            }
+            return replica.getInfo().isLeaderReady();
+        });
+        assertThat(submit(leader, group)).succeedsWithin(DEADLINE);
+        return replica;
+    }
+
+    private CompletableFuture<ByteBuffer> submit(RaftHost host, UUID group) {
+        return host.submit(group, members, ByteBuffer.allocate(1), DEADLINE);
     }
 
     private RaftHost start(RaftMember member, boolean slow) throws IOException {
         var disk = new ForwardingDisk() {
             @Override
             protected void onForce() {
-                if (slow) {
+                if (slow && Thread.currentThread().getName().startsWith("journal")) {
+                    isForcing = !slowForce.isDone();
                     slowForce.join();
                 }
             }
