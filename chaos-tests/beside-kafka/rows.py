@@ -44,10 +44,10 @@ class EverydayRow(NamedTuple):
     mode: str
     producers: int = 1
     codec: str = "none"
+    partitions: int = 48
     cloud_disk: bool = False
 
     command = "everyday"
-    partitions = 48
     tls = False
 
     @property
@@ -101,6 +101,7 @@ ROWS = {
     "synchronous": EverydayRow("32 synchronous producers", "SYNCHRONOUS", 32),
     "fleet": EverydayRow("20 producers, 50 records/s each", "PACED", 20),
     "fleet-cloud": EverydayRow("the same on a cloud's disk", "PACED", 20, cloud_disk=True),
+    "sparse": EverydayRow("2 such producers, 1,000 partitions", "PACED", 2, partitions=1_000),
     "transactions-16": EverydayRow("16 transactional producers", "TRANSACTIONAL", 16),
     "transactions-1": EverydayRow("one transactional producer", "TRANSACTIONAL"),
     "queue-1": QueueRow("one worker", 1),

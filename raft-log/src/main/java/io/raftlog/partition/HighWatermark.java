@@ -74,12 +74,12 @@ final class HighWatermark {
             }
             waiters.add(waiter);
         }
-        waiter.reached().whenComplete((done, cancelled) -> {
-            if (cancelled != null) {
-                synchronized (waiters) {
-                    waiters.remove(waiter);
-                }
+        // Most waits are cancelled, and whenComplete would wrap each cancellation in an exception with a stack trace.
+        waiter.reached().exceptionally(cancelled -> {
+            synchronized (waiters) {
+                waiters.remove(waiter);
             }
+            return null;
         });
         return waiter.reached();
     }

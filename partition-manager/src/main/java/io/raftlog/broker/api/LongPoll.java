@@ -4,6 +4,7 @@ import io.raftlog.broker.runtime.RequestTimer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -17,6 +18,13 @@ import org.jspecify.annotations.Nullable;
 abstract class LongPoll<R> {
     /** How often a request that waits checks what no event reports, such as whether its caller still has the permission. */
     static final Duration RECHECK_INTERVAL = Duration.ofSeconds(2);
+
+    /**
+     * Cancels the changes that have not happened. {@link CompletableFuture#cancel} would record a stack trace for each, and {@code
+     * whenComplete} another one. A fetch has a change for each partition that it names.
+     */
+    @SuppressWarnings("StaticAssignmentOfThrowable") // It is never thrown.
+    private static final CancellationException NO_LONGER_AWAITED = new CancellationException();
 
     final Executor executor;
     final CompletableFuture<R> reply = new CompletableFuture<>();
@@ -84,12 +92,15 @@ abstract class LongPoll<R> {
         AtomicBoolean woken = new AtomicBoolean();
         Runnable wakeOnce = () -> {
             if (woken.compareAndSet(false, true)) {
-                changes.forEach(change -> change.cancel(false));
+                changes.forEach(change -> change.completeExceptionally(NO_LONGER_AWAITED));
                 executor.execute(this::run);
             }
         };
         wake = wakeOnce;
-        changes.forEach(change -> change.whenComplete((done, failure) -> wakeOnce.run()));
+        changes.forEach(change -> change.handle((done, failure) -> {
+            wakeOnce.run();
+            return null;
+        }));
         if (expired || reply.isDone()) {
             wakeOnce.run();
         }
