@@ -260,6 +260,33 @@ class TieredClusterTest {
     }
 
     @Test
+    void theRestOfALostObjectIsUploadedFromTheDiskAfterTheTrim() throws Exception {
+        start(1, Map.of("segment.ms", "1"));
+        for (long end = 1; end <= 3; end++) {
+            produce();
+            long rolled = end;
+            eventually().until(() -> segments(1).last() == rolled);
+        }
+        nodes.setConfig("orders", "remote.storage.enable", "true");
+        eventually().until(() -> uploadedEnd() == 3);
+        assertThat(objects()).hasSize(1);
+        nodes.setConfig(
+                "orders",
+                "local.retention.bytes",
+                String.valueOf(Files.size(objects().get(0)) / 2));
+        eventually().until(() -> segments(1).first() == 1);
+        Files.delete(objects().get(0));
+
+        awaitNotice(1, "raftlog topic trim orders --partition 0 --before 1 --apply");
+        trim(1);
+
+        eventually().until(() -> nodes.status(1).getNoticesCount() == 0 && hasObjectFrom(1));
+        nodes.setConfig("orders", "local.retention.ms", "0");
+        leaveTheDisks();
+        assertThat(TestClient.read(fetch(1).getBatches())).startsWith(acknowledged.get(1), acknowledged.get(2));
+    }
+
+    @Test
     void anObjectThatIsLargerThanTheHeapIsOnlyDamaged() throws Exception {
         start(1, TIERED);
         produce();

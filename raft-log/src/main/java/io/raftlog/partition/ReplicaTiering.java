@@ -152,6 +152,7 @@ public final class ReplicaTiering {
         return damage().keySet().stream()
                 .filter(segment -> segment.baseOffset() < localStart)
                 .mapToLong(segment -> Math.min(localStart, segment.endOffset()))
+                .filter(end -> end > machine.logStartOffset())
                 .max();
     }
 
@@ -181,7 +182,7 @@ public final class ReplicaTiering {
         if (term == 0) {
             return deleted;
         }
-        boolean uploaded = upload(term, files, context);
+        boolean uploaded = replaceFirst(term, files, context) || upload(term, files, context);
         writeManifest(term, files.applied().start(), context);
         return deleted || uploaded;
     }
@@ -204,14 +205,38 @@ public final class ReplicaTiering {
                         < Math.min(RemoteUpload.MAX_BYTES / 2, start.remote().sizeBytes() / UPLOAD_FRACTION)) {
             return false;
         }
+        return upload(term, files, from, to, context);
+    }
+
+    /**
+     * Uploads the rest of a damaged first segment, once the log start offset has passed the part that the disk lacks. Without that part,
+     * {@link #rewrite} cannot restore the segment, and it would keep all later records on the disks.
+     */
+    private boolean replaceFirst(long term, OpenFiles files, Context context) throws IOException {
+        AppliedCommands.Start start = files.applied().start();
+        long localStart = files.log().startOffset();
+        Optional<RemoteSegment> first = start.remote().segmentOf(start.offset()).filter(damage()::containsKey);
+        return first.isPresent()
+                && first.get().baseOffset() < localStart
+                && localStart <= start.offset()
+                && !files.writes().hasUnwrittenBelow(files.applied().nextOffset())
+                && upload(term, files, start.offset(), first.get().endOffset(), context);
+    }
+
+    private boolean upload(long term, OpenFiles files, long from, long to, Context context) throws IOException {
         RemoteUpload upload = RemoteUpload.of(
-                log, from, to, committedEnd, context.generationOf().applyAsInt(term), context.nowMs());
+                files.log(),
+                from,
+                to,
+                files.writes().writtenEnd(files.applied().nextOffset()),
+                context.generationOf().applyAsInt(term),
+                context.nowMs());
         if (!context.uploads().acquire(upload.segment().sizeBytes())) {
             throw new InterruptedIOException();
         }
         machine.remote().upload(upload);
         // The manifest comes first, so that it has every segment that any replica may delete.
-        start = files.applied().start();
+        AppliedCommands.Start start = files.applied().start();
         writeManifest(
                 term,
                 new AppliedCommands.Start(start.offset(), start.remote().plus(upload.segment(), start.offset())),

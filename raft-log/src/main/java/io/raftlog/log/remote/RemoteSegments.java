@@ -94,15 +94,26 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
         return low;
     }
 
-    /** Appends an upload if it continues the list. Retention or a trim may have overtaken it. */
+    /**
+     * Appends an upload if it continues the list. Retention or a trim may have overtaken it. An upload that has all of the first segment from
+     * the log start offset on replaces that segment.
+     */
     public RemoteSegments plus(RemoteSegment added, long logStartOffset) {
-        if (segments.isEmpty() ? added.baseOffset() > logStartOffset : added.baseOffset() != endOffset()) {
+        boolean replacesFirst = !segments.isEmpty()
+                && added.baseOffset() > segments.get(0).baseOffset()
+                && added.baseOffset() <= logStartOffset
+                && added.endOffset() == segments.get(0).endOffset();
+        boolean continues =
+                segments.isEmpty() ? added.baseOffset() <= logStartOffset : added.baseOffset() == endOffset();
+        if (!replacesFirst && !continues) {
             return this;
         }
         Map<Integer, Long> owned = new HashMap<>(ownedEnds);
         owned.merge(added.generation(), added.objectEndOffset(), Math::max);
         List<RemoteSegment> all = new ArrayList<>(segments);
-        if (added.endOffset() > logStartOffset) {
+        if (replacesFirst) {
+            all.set(0, added);
+        } else if (added.endOffset() > logStartOffset) {
             all.add(added);
         }
         return new RemoteSegments(all, owned, startLost);
