@@ -47,7 +47,7 @@ import org.slf4j.event.Level;
 /**
  * Opens and closes Raft groups on this node until they match the replica assignment in the metadata. A group is deleted
  * only if the metadata says so: its topic has a tombstone, or the replica was moved away. A group that the metadata
- * does not mention is kept. {@link ReplicaBacklog} decides the order.
+ * does not mention is kept, unless it is quarantined and its partition runs on other nodes. {@link ReplicaBacklog} decides the order.
  *
  * <p>A pass visits only the topics that have changed, and the partitions that are not settled. A {@link FullPass} visits
  * all, and lists the disk.
@@ -147,7 +147,7 @@ public final class ReplicaReconciler {
         visited = select(image, quarantined);
         Set<PartitionId> assigned = filter(visited, id -> isAssigned(id, image));
         Set<PartitionId> present = filter(visited, id -> quarantined.contains(id) || isPresent(id));
-        findObsolete(present, assigned, image);
+        findObsolete(present, assigned, quarantined, image);
 
         List<PartitionId> missing = new ArrayList<>();
         for (PartitionId id : assigned) {
@@ -320,14 +320,16 @@ public final class ReplicaReconciler {
         }
     }
 
-    private void findObsolete(Set<PartitionId> present, Set<PartitionId> assigned, MetadataImage image) {
+    private void findObsolete(
+            Set<PartitionId> present, Set<PartitionId> assigned, Set<PartitionId> quarantined, MetadataImage image) {
         List<PartitionId> found = new ArrayList<>();
         for (PartitionId id : present) {
             if (assigned.contains(id)) {
                 continue;
             }
             if (image.deletedTopics().contains(id.topicId())
-                    || image.membership().hasLeft(id, nodeId)) {
+                    || image.membership().hasLeft(id, nodeId)
+                    || (quarantined.contains(id) && runsElsewhere(id, image))) {
                 found.add(id);
             } else if (image.membership()
                             .reassignment(id)
@@ -341,6 +343,14 @@ public final class ReplicaReconciler {
         found.sort(Comparator.comparing(PartitionId::asUuid));
         obsolete.retainAll(Set.copyOf(found));
         obsolete.addAll(found);
+    }
+
+    /**
+     * Whether a partition that is not assigned to this node is settled on others. An older copy of a data directory brings back replicas
+     * whose departure the metadata has long forgotten. Their records are still deleted only once the leader's are verified.
+     */
+    private boolean runsElsewhere(PartitionId id, MetadataImage image) {
+        return image.contains(id) && image.membership().reassignment(id).isEmpty() && hasLeader.test(id);
     }
 
     /** The preferred leader comes first, because the first member starts the first election. */

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,7 @@ class ReplicaReconcilerTest {
 
     private ReplicaReconciler reconciler;
     private boolean mayDelete = true;
+    private boolean hasLeader = true;
     private long nowNanos;
 
     @BeforeEach
@@ -65,7 +67,7 @@ class ReplicaReconcilerTest {
                 id -> {},
                 new NewReplicas(new LocalDisk(), folder.resolve("new")),
                 reports::add,
-                partition -> true,
+                partition -> hasLeader,
                 () -> mayDelete,
                 () -> nowNanos);
     }
@@ -481,6 +483,25 @@ class ReplicaReconcilerTest {
 
     private Reassignment reassignment(PartitionId id) {
         return metadata.image().membership().reassignment(id).orElseThrow();
+    }
+
+    @Test
+    void aReplicaThatAnOlderDataDirectoryBringsBackIsDeletedOnceItsPartitionHasALeader() {
+        List<PartitionId> elsewhere = metadata.create("orders", 8, 3)
+                .partitionIds()
+                .filter(id -> !metadata.image().replicas(id).contains(1))
+                .toList();
+        PartitionId unknown = new PartitionId(PartitionId.toTopicId(new UUID(9, 9L << 32)), 0);
+        files.onDisk.addAll(List.of(elsewhere.get(0), elsewhere.get(1), unknown));
+        Stream.of(elsewhere.get(0), unknown).forEach(id -> groups.quarantined.put(id.asUuid(), "an older copy"));
+        hasLeader = false;
+
+        reconciler.reconcile(metadata.image());
+        assertThat(files.discarded).isEmpty();
+        hasLeader = true;
+        reconciler.reconcile(metadata.image());
+
+        assertThat(files.discarded).containsExactly(elsewhere.get(0));
     }
 
     @Test
