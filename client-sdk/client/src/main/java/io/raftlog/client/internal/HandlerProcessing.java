@@ -1,5 +1,6 @@
 package io.raftlog.client.internal;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.ConsumerRecords;
 import io.raftlog.client.HandlerOptions;
@@ -49,14 +50,21 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
     private final Results<K, V> results;
     private final HandlerOptions options;
     private final ClientTimer timer;
+
+    @GuardedBy("this")
     private final KeyOrderedQueue<ConsumerRecord<K, V>> work;
+
     private final ExecutorService workers;
     private final CompletableFuture<Void> stopRequested = new CompletableFuture<>();
     private volatile Runnable progressed = () -> {};
 
-    // The fields below and the work queue are guarded by this object's monitor.
+    @GuardedBy("this")
     private boolean stopped;
+
+    @GuardedBy("this")
     private long retryAtNanos;
+
+    @GuardedBy("this")
     private boolean retryScheduled;
 
     /** Creates the dispatcher for a handler. No thread is started until the first record is delivered. */
@@ -124,6 +132,7 @@ final class HandlerProcessing<K, V> implements RecordProcessing<K, V> {
         }
     }
 
+    @GuardedBy("this")
     private void scheduleRetry() {
         OptionalLong due = work.nextRetryNanos();
         if (due.isEmpty() || (retryScheduled && retryAtNanos - due.getAsLong() <= 0)) {

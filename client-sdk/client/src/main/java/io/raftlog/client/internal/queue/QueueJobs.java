@@ -1,5 +1,6 @@
 package io.raftlog.client.internal.queue;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.RecordHandler;
 import io.raftlog.client.internal.queue.QueueFetcher.Delivery;
@@ -67,7 +68,8 @@ public final class QueueJobs {
         /** Whether the lock could not be renewed, so that the job's outcome no longer counts. */
         private volatile boolean lost;
 
-        /** The handler's thread while it runs. Guarded by this. */
+        /** The handler's thread while it runs. */
+        @GuardedBy("this")
         private @Nullable Thread thread;
 
         private Job(Delivery delivery, long nowNanos) {
