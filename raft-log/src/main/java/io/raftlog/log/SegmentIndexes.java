@@ -1,5 +1,6 @@
 package io.raftlog.log;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
@@ -61,11 +62,14 @@ public final class SegmentIndexes {
     // The end of the last batch that was added.
     private long endOffset;
     private int endPosition;
-    /** Whether {@link #save} has written the complete index files. Guarded by {@code this}. */
+    /** Whether {@link #save} has written the complete index files. */
+    @GuardedBy("this")
     private boolean saved;
-    /** Whether a transaction index file may exist. Guarded by this. */
+    /** Whether a transaction index file may exist. */
+    @GuardedBy("this")
     private boolean transactionsSaved;
-    /** Whether the index files may have entries that {@link #downsample} has dropped from memory. Guarded by this. */
+    /** Whether the index files may have entries that {@link #downsample} has dropped from memory. */
+    @GuardedBy("this")
     private boolean downsampled;
 
     /** The checksum of the offset and time index files until they are {@linkplain #loadDeferred loaded}; otherwise null. */
@@ -73,7 +77,8 @@ public final class SegmentIndexes {
 
     private volatile boolean hasDamagedFiles;
 
-    /** The interval of the last {@link #downsample}. Guarded by this. */
+    /** The interval of the last {@link #downsample}. */
+    @GuardedBy("this")
     private long downsampledBytes;
 
     /** Indexes of a segment without batches. */
@@ -97,7 +102,9 @@ public final class SegmentIndexes {
      */
     static SegmentIndexes replacing(SegmentFiles files, int intervalBytes, Collection<String> present) {
         SegmentIndexes indexes = new SegmentIndexes(files.baseOffset(), intervalBytes);
-        indexes.transactionsSaved = has(present, files.transactionIndex());
+        synchronized (indexes) {
+            indexes.transactionsSaved = has(present, files.transactionIndex());
+        }
         return indexes;
     }
 
@@ -179,6 +186,7 @@ public final class SegmentIndexes {
         }
     }
 
+    @GuardedBy("this")
     private boolean loadEntries(TransactionIndex.Opener opener, SegmentFiles files, IndexChecksum checksum)
             throws IOException {
         Optional<OffsetIndex> foundOffsets = readOffsets(opener, files, checksum.minLogBytes());
@@ -482,6 +490,7 @@ public final class SegmentIndexes {
         }
     }
 
+    @GuardedBy("this")
     private void write(
             Disk disk,
             SegmentFiles files,
@@ -518,6 +527,7 @@ public final class SegmentIndexes {
                 .toBytes();
     }
 
+    @GuardedBy("this")
     private void saveTransactionsBelow(long offset, Disk disk, SegmentFiles files) throws IOException {
         if (transactionsSaved || !transactions.isEmpty()) {
             transactionsSaved = true;

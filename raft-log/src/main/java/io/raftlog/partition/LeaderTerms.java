@@ -32,9 +32,9 @@ final class LeaderTerms {
     private final PartitionLeader.Limits limits;
     private final Executor executor;
     private final Supplier<RaftGroupHandle> group;
-    /** The current handler of appends, or null. Updates are guarded by {@code this}. */
+    /** The current handler of appends, or null. Written under the lock. */
     private volatile @Nullable PartitionLeader leader;
-    /** The term in which this replica is the leader, or 0 if it is not. Updates are guarded by {@code this}. */
+    /** The term in which this replica is the leader, or 0 if it is not. Written under the lock. */
     private volatile long term;
 
     /**

@@ -1,6 +1,7 @@
 package io.raftlog.partition;
 
 import com.google.common.collect.Range;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.log.CleaningStoppedException;
 import io.raftlog.log.CompactionPolicy;
 import io.raftlog.log.CompactionProgress;
@@ -93,10 +94,8 @@ public final class LogMaintainer {
      * it failed.
      */
     private volatile long releasedBelow;
-    /**
-     * The log to which {@link #progress} belongs; a copy from another replica (a seed) may replace the log. Guarded by
-     * this.
-     */
+    /** The log to which {@link #progress} belongs; a copy from another replica (a seed) may replace the log. */
+    @GuardedBy("this")
     private @Nullable PartitionLog currentLog;
     /** Retention's latest proposal to advance the log start offset. Only one is in flight at a time. */
     private volatile CompletableFuture<?> advancing = CompletableFuture.completedFuture(null);

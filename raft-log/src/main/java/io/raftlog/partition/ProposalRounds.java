@@ -1,5 +1,6 @@
 package io.raftlog.partition;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -35,10 +36,16 @@ public final class ProposalRounds {
     private final LongSupplier nanoTime;
     private final ObjLongConsumer<Runnable> scheduler;
 
-    // These fields are guarded by this.
+    @GuardedBy("this")
     private List<Runnable> next = new ArrayList<>();
+
+    @GuardedBy("this")
     private long averageNanos;
+
+    @GuardedBy("this")
     private double factor;
+
+    @GuardedBy("this")
     private long adjustedNanos;
 
     /**

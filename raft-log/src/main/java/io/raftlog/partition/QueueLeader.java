@@ -1,6 +1,7 @@
 package io.raftlog.partition;
 
 import com.google.common.collect.Lists;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
@@ -87,14 +88,23 @@ public final class QueueLeader {
 
     private volatile boolean ended;
 
-    // These fields are guarded by this.
+    @GuardedBy("this")
     private final Map<String, LedQueue> led = new HashMap<>();
+
+    @GuardedBy("this")
     private final Deque<Pending> waiting = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private CompletableFuture<Void> latest = CompletableFuture.completedFuture(null);
+
+    @GuardedBy("this")
     private boolean inFlight;
+
+    @GuardedBy("this")
     private boolean recovering;
 
     /** Null until a request needs it, because most partitions have no queue. */
+    @GuardedBy("this")
     private @Nullable PartitionQueues speculative;
 
     /** Call it once every entry of earlier terms is applied. */
@@ -106,7 +116,7 @@ public final class QueueLeader {
         this.revision = new HighWatermark(executor, 0);
     }
 
-    private PartitionQueues queues() {
+    private synchronized PartitionQueues queues() {
         if (ended || recovering) {
             throw notLeader();
         }
@@ -128,7 +138,7 @@ public final class QueueLeader {
         return new QueueRefusedException(ErrorCode.NOT_LEADER, "leadership of term " + term + " has ended", "");
     }
 
-    private LedQueue queue(String name, QueuePolicy policy, long nowMs) {
+    private synchronized LedQueue queue(String name, QueuePolicy policy, long nowMs) {
         PartitionQueues queues = queues();
         if (!queues.contains(name)) {
             throw new QueueRefusedException(
@@ -142,7 +152,10 @@ public final class QueueLeader {
         return queue;
     }
 
-    /** Runs an action under the lock, and then proposes its changes. */
+    /**
+     * Runs an action under the lock, and then proposes its changes. Error Prone cannot see that the action holds the
+     * lock, so the methods that actions call are {@code synchronized} too.
+     */
     private <T> CompletableFuture<T> commit(Supplier<T> action) {
         try {
             synchronized (this) {
@@ -267,7 +280,7 @@ public final class QueueLeader {
         });
     }
 
-    private void applyCopied(QueueChange change) {
+    private synchronized void applyCopied(QueueChange change) {
         queues().evolve(change);
         led.remove(change.getQueue());
         enqueue(change.toBuilder());
@@ -343,7 +356,7 @@ public final class QueueLeader {
     }
 
     /** Applies a call of the coordinator. Returns false if it was applied before. */
-    private boolean change(String name, long version, QueueChange.Builder change) {
+    private synchronized boolean change(String name, long version, QueueChange.Builder change) {
         long current = queues().version(name);
         if (version == current) {
             return false;
@@ -367,7 +380,7 @@ public final class QueueLeader {
         return changed;
     }
 
-    private void enqueue(String name, QueueRange range) {
+    private synchronized void enqueue(String name, QueueRange range) {
         QueueChange.Builder last = waiting.isEmpty() ? null : waiting.getLast().change();
         if (last == null
                 || last.getVersion() != 0
@@ -389,7 +402,7 @@ public final class QueueLeader {
         }
     }
 
-    private void enqueue(QueueChange.Builder change) {
+    private synchronized void enqueue(QueueChange.Builder change) {
         latest = new CompletableFuture<>();
         waiting.add(new Pending(change, latest));
     }

@@ -1,5 +1,6 @@
 package io.raftlog.raft;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
@@ -43,16 +44,19 @@ public final class GroupActivity {
     private volatile Consumer<UUID> heartbeatListener = group -> {};
     private volatile Runnable inSyncListener = () -> {};
 
-    /** The last known leader of each group. Guarded by {@code this}. */
+    /** The last known leader of each group. */
+    @GuardedBy("this")
     private final Map<UUID, Integer> leaders = new HashMap<>();
 
-    /** The inverse of {@link #leaders}. Guarded by {@code this}. */
+    /** The inverse of {@link #leaders}. */
+    @GuardedBy("this")
     private final Map<Integer, Set<UUID>> groupsByLeader = new HashMap<>();
 
     /** The last election that each local replica has won. */
     private final Map<UUID, WonElection> won = new ConcurrentHashMap<>();
 
-    /** The groups whose last known leader has asked the local replica to take over. Guarded by {@code this}. */
+    /** The groups whose last known leader has asked the local replica to take over. */
+    @GuardedBy("this")
     private final Set<UUID> transfers = new HashSet<>();
 
     public GroupActivity(LongSupplier nanoTime) {

@@ -1,5 +1,6 @@
 package io.raftlog.log.disk;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
@@ -22,7 +23,8 @@ public final class FileCache {
     private static final Logger LOG = LoggerFactory.getLogger(FileCache.class);
 
     private final int capacity;
-    /** The open files that may be closed, least recently used first. Guarded by this. */
+    /** The open files that may be closed, least recently used first. */
+    @GuardedBy("this")
     private final Set<CachedFile> idle = new LinkedHashSet<>();
 
     /** @param capacity the number of idle files that stay open */
@@ -79,10 +81,16 @@ public final class FileCache {
         private final Disk disk;
         private final Path path;
 
-        // The remaining fields are guarded by this.
+        @GuardedBy("this")
         private @Nullable DiskFile file;
+
+        @GuardedBy("this")
         private int operations;
+
+        @GuardedBy("this")
         private boolean pinned = true;
+
+        @GuardedBy("this")
         private boolean detached;
 
         private CachedFile(Disk disk, Path path, DiskFile file) {

@@ -1,5 +1,6 @@
 package io.raftlog.log.remote;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
@@ -69,12 +70,17 @@ public final class RemoteCache implements AutoCloseable {
     private final ThreadPoolExecutor threads;
     private final LongAdder downloadedBytes = new LongAdder();
 
-    // These fields are guarded by this.
+    @GuardedBy("this")
     private final Map<Object, Entry> entries = new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
+
+    @GuardedBy("this")
     private long usedBytes;
+
+    @GuardedBy("this")
     private long unconsumedBytes;
 
     /** The rate limit admits no download before this time. */
+    @GuardedBy("this")
     private long notBeforeNanos;
 
     /** @param bytesPerSecond limits the downloads; 0 for no limit */
@@ -143,7 +149,7 @@ public final class RemoteCache implements AutoCloseable {
         if (current(key) != null) {
             return true;
         }
-        evict(capacity / 2 - bytes, () -> unconsumedBytes, entry -> !entry.consumed && isIdle(entry));
+        evict(capacity / 2 - bytes, this::unconsumedBytes, entry -> !entry.consumed && isIdle(entry));
         return unconsumedBytes + bytes <= capacity / 2 && start(key, bytes, download) != null;
     }
 
@@ -156,6 +162,7 @@ public final class RemoteCache implements AutoCloseable {
         }
     }
 
+    @GuardedBy("this")
     private @Nullable Entry current(Object key) {
         Entry entry = entries.get(key);
         if (entry == null || !entry.done) {
@@ -171,13 +178,14 @@ public final class RemoteCache implements AutoCloseable {
         return isGone ? null : entry;
     }
 
+    @GuardedBy("this")
     private @Nullable Entry start(Object key, int bytes, Download<?> download) {
         long now = nanoTime.getAsLong();
         if (now - notBeforeNanos < 0 || threads.isShutdown()) {
             return null;
         }
-        evict(capacity - bytes, () -> usedBytes, entry -> entry.consumed);
-        evict(capacity - bytes, () -> usedBytes, this::isIdle);
+        evict(capacity - bytes, this::usedBytes, entry -> entry.consumed);
+        evict(capacity - bytes, this::usedBytes, this::isIdle);
         if (usedBytes + bytes > capacity && usedBytes > 0) {
             return null;
         }
@@ -194,11 +202,20 @@ public final class RemoteCache implements AutoCloseable {
         return entry;
     }
 
+    private synchronized long usedBytes() {
+        return usedBytes;
+    }
+
+    private synchronized long unconsumedBytes() {
+        return unconsumedBytes;
+    }
+
     private boolean isIdle(Entry entry) {
         return entry.done && (entry.value == null || nanoTime.getAsLong() - entry.usedNanos > MIN_IDLE.toNanos());
     }
 
     /** Evicts matching entries, the least recently used first, until a size is within a limit. */
+    @GuardedBy("this")
     private void evict(long limit, LongSupplier size, Predicate<Entry> evictable) {
         for (Iterator<Entry> all = entries.values().iterator(); size.getAsLong() > limit && all.hasNext(); ) {
             Entry entry = all.next();
@@ -209,6 +226,7 @@ public final class RemoteCache implements AutoCloseable {
         }
     }
 
+    @GuardedBy("this")
     private void resize(Entry entry, int bytes) {
         usedBytes += bytes - entry.bytes;
         unconsumedBytes += entry.consumed ? 0 : bytes - entry.bytes;

@@ -1,5 +1,6 @@
 package io.raftlog.raft.checkpoint;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.raft.Checkpoint;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.LogBackedStateMachine;
@@ -45,7 +46,8 @@ public final class GroupCheckpoints {
      */
     private volatile long wantedIndex = RaftLog.INVALID_LOG_INDEX;
 
-    /** The entries that {@link #memory} counts for this group; empty while it does not count the group. Guarded by this. */
+    /** The entries that {@link #memory} counts for this group; empty while it does not count the group. */
+    @GuardedBy("this")
     private OptionalLong counted = OptionalLong.empty();
 
     private volatile TermIndex last = TermIndex.INITIAL_VALUE;
@@ -57,7 +59,8 @@ public final class GroupCheckpoints {
     private long retryNanos;
 
     private volatile boolean notified;
-    /** Guarded by {@code this}. */
+
+    @GuardedBy("this")
     private boolean closed;
 
     GroupCheckpoints(ReplicatedStateMachine machine, RatisGroup group, RaftLogPolicy policy, RaftLogMemory memory) {
@@ -192,6 +195,7 @@ public final class GroupCheckpoints {
         takeUnlessBefore(last.getIndex() + 1);
     }
 
+    @GuardedBy("this")
     private void takeUnlessBefore(long minIndex) throws IOException {
         if (closed) {
             return;

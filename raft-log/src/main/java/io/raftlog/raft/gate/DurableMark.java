@@ -2,6 +2,7 @@ package io.raftlog.raft.gate;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
@@ -55,12 +56,17 @@ public final class DurableMark implements AutoCloseable {
 
     private final AtomicReference<At> latest;
     private volatile Consumer<DurableMark> onAdvance = mark -> {};
-    /** The last value written to the file. Guarded by {@code this}, as are {@link #sequence} and {@link #closed}. */
+    /** The last value written to the file. */
+    @GuardedBy("this")
     private At written;
 
+    @GuardedBy("this")
     private long sequence;
+
+    @GuardedBy("this")
     private boolean closed;
-    /** The sequence number of the last write that is known to be durable. Guarded by {@link #forceLock}. */
+    /** The sequence number of the last write that is known to be durable. */
+    @GuardedBy("forceLock")
     private long forcedThrough;
 
     private record Slot(long sequence, At content) {}
@@ -97,7 +103,9 @@ public final class DurableMark implements AutoCloseable {
             disk.delete(path);
         }
         var mark = new DurableMark(disk, path, newest.sequence() < 0 ? disk.create(path) : disk.open(path), newest);
-        mark.writeSlot(newest.content());
+        synchronized (mark) {
+            mark.writeSlot(newest.content());
+        }
         if (newest.sequence() < 0) {
             mark.force();
             disk.syncDirectory(directory);
@@ -241,6 +249,7 @@ public final class DurableMark implements AutoCloseable {
         }
     }
 
+    @GuardedBy("this")
     private void writeSlot(At content) throws IOException {
         sequence++;
         var slot = ByteBuffer.allocate(SLOT_BYTES)

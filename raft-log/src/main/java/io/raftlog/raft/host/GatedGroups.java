@@ -1,5 +1,6 @@
 package io.raftlog.raft.host;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.MachineContent;
@@ -33,7 +34,8 @@ final class GatedGroups implements AutoCloseable {
     private final Function<UUID, ReplicatedStateMachine> machines;
     private final Map<UUID, Admitted> waiting = new ConcurrentHashMap<>();
 
-    /** What the usable quarantined replicas have. Reading that opens their files, which do not change. Guarded by this. */
+    /** What the usable quarantined replicas have. Reading that opens their files, which do not change. */
+    @GuardedBy("this")
     private final Map<UUID, QuarantinedCopy> copies = new HashMap<>();
 
     /** A state machine that passed the start gate, together with its durable mark. */

@@ -1,5 +1,6 @@
 package io.raftlog.raft.journal;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.raft.FailStop;
@@ -88,9 +89,11 @@ public final class Journal implements AutoCloseable {
     private volatile boolean stopped;
     /** Held while the node halts, so that the writer begins no batch meanwhile. */
     private final Object haltLock = new Object();
-    /** Guarded by this, as is {@link #writing}. */
+
+    @GuardedBy("this")
     private final ArrayDeque<Append> queue = new ArrayDeque<>();
 
+    @GuardedBy("this")
     private boolean writing;
 
     /** The index of the active file. Used only by the writer, as is {@link #release}. */
@@ -121,6 +124,7 @@ public final class Journal implements AutoCloseable {
         return true;
     }
 
+    @GuardedBy("this")
     private void scheduleWriter() {
         if (!writing && !queue.isEmpty()) {
             writing = true;

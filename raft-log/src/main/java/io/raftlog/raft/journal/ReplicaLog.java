@@ -1,5 +1,6 @@
 package io.raftlog.raft.journal;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import java.io.IOException;
@@ -41,27 +42,38 @@ public final class ReplicaLog {
     private final long id;
     private final List<LongConsumer> flushListeners = new CopyOnWriteArrayList<>();
 
-    /** Guarded by this, as are the following fields up to {@link #saveLock}. */
+    @GuardedBy("this")
     private final ArrayList<LogEntryProto> entries;
 
+    @GuardedBy("this")
     private long startIndex;
+
+    @GuardedBy("this")
     private long flushIndex;
     /** The sequence of the last append. */
+    @GuardedBy("this")
     private long sequence;
     /** The appends that are not durable yet, oldest first. They may have been truncated since. */
+    @GuardedBy("this")
     private final ArrayDeque<Append> unflushed = new ArrayDeque<>();
     /** The appends up to this sequence are durable, or superseded by a seed. */
+    @GuardedBy("this")
     private long flushedSequence;
 
     /** The sequence of the first append after the last truncation; 0 if there was none. */
+    @GuardedBy("this")
     private long truncationSequence;
 
+    @GuardedBy("this")
     private Optional<LogEntryProto> members;
+
+    @GuardedBy("this")
     private boolean closed;
 
     /** Held while the log is saved or written back. If both locks are needed, this one is taken first. */
     private final Object saveLock = new Object();
-    /** Guarded by {@link #saveLock}. */
+
+    @GuardedBy("saveLock")
     private long savedSequence;
 
     /** The last write of entry data. Used only by the journal's writer, as are the following fields. */
@@ -271,6 +283,7 @@ public final class ReplicaLog {
     }
 
     @SuppressWarnings("ReferenceEquality") // An entry may be truncated and appended again. Only its last append counts.
+    @GuardedBy("this")
     private void advanceTo(Append durable) {
         flushedSequence = Math.max(flushedSequence, durable.sequence());
         if (get(flushIndex + 1) == durable.entry()) {
@@ -314,6 +327,7 @@ public final class ReplicaLog {
         return new SavedLog(id, flushedSequence, index, entries(index, flushIndex + 1), members);
     }
 
+    @GuardedBy("saveLock")
     private void save(SavedLog state) throws IOException {
         data.forceData();
         state.write(disk, directory);

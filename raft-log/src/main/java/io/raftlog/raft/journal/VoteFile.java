@@ -2,6 +2,7 @@ package io.raftlog.raft.journal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.DiskFile;
@@ -40,7 +41,8 @@ public final class VoteFile {
 
     private final Disk disk;
     private final Path path;
-    /** Guarded by this. */
+
+    @GuardedBy("this")
     private Vote vote;
 
     private VoteFile(Disk disk, Path path, Vote vote) {
@@ -169,6 +171,7 @@ public final class VoteFile {
         return damage;
     }
 
+    @GuardedBy("this")
     private boolean isDamaged(int copy) {
         try (DiskFile device = disk.openUncached(path)) {
             return !readCopy(device, path, copy).equals(Optional.of(vote));

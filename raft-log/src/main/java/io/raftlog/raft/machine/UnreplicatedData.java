@@ -1,5 +1,6 @@
 package io.raftlog.raft.machine;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -16,12 +17,15 @@ final class UnreplicatedData {
     private final ConcurrentSkipListMap<Long, ByteString> byIndex = new ConcurrentSkipListMap<>();
     private final AtomicLong totalBytes;
     private final long maxBytes;
-    /** The index up to which the entries' data is in the state machine's files. Guarded by this, as is {@link #truncations}. */
+    /** The index up to which the entries' data is in the state machine's files. */
+    @GuardedBy("this")
     private long written = -1;
 
+    @GuardedBy("this")
     private long truncations;
 
-    /** The last index whose data {@link #detach} has copied out of the produce request's array. Guarded by this. */
+    /** The last index whose data {@link #detach} has copied out of the produce request's array. */
+    @GuardedBy("this")
     private long copied = -1;
 
     /**

@@ -1,5 +1,6 @@
 package io.raftlog.raft.ratis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.budget.SlotPool;
 import io.raftlog.common.Futures;
 import io.raftlog.raft.ProposalRejectedException;
@@ -45,12 +46,22 @@ final class ProposalQueue<T> implements AutoCloseable {
     private final Executor thread;
     private final Timer timer;
 
-    // These fields are guarded by this.
+    @GuardedBy("this")
     private final Map<Id, Queued> pending = new HashMap<>();
+
+    @GuardedBy("this")
     private final Set<Queued> waiting = new LinkedHashSet<>();
+
+    @GuardedBy("this")
     private long pendingBytes;
+
+    @GuardedBy("this")
     private long expired;
+
+    @GuardedBy("this")
     private long refused;
+
+    @GuardedBy("this")
     private boolean closed;
 
     /** @param thread starts the proposals, one at a time. Like the timer, it is not used after {@link #close} */
@@ -125,7 +136,8 @@ final class ProposalQueue<T> implements AutoCloseable {
         private final Supplier<CompletableFuture<T>> proposal;
         private final CompletableFuture<T> result = new CompletableFuture<>();
         private final CompletableFuture<Void> timedOut = new CompletableFuture<>();
-        /** The scheduled timeout of this proposal. Guarded by the queue. */
+        /** The scheduled timeout of this proposal. */
+        @GuardedBy("ProposalQueue.this")
         private Future<?> alarm = CompletableFuture.completedFuture(null);
 
         Queued(Id id, int bytes, Supplier<CompletableFuture<T>> proposal) {
@@ -135,7 +147,9 @@ final class ProposalQueue<T> implements AutoCloseable {
         }
 
         void schedule(Runnable task, long delayNanos) {
-            alarm = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+            synchronized (ProposalQueue.this) {
+                alarm = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+            }
         }
 
         void rejectIfWaiting(long remainingNanos) {

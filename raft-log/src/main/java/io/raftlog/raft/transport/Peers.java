@@ -1,5 +1,6 @@
 package io.raftlog.raft.transport;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Throwables;
 import io.raftlog.model.NodeAddress;
@@ -221,7 +222,8 @@ final class Peers {
         private final RaftPeerId id;
         private final InetSocketAddress address;
         private volatile @Nullable PeerConnection connection;
-        /** The most recent connection attempt. Guarded by {@code this}. */
+        /** The most recent connection attempt. */
+        @GuardedBy("this")
         private @Nullable CompletableFuture<PeerConnection> connecting;
         /** The last attempt to connect, if it failed; otherwise null. */
         private volatile @Nullable Refusal refused;

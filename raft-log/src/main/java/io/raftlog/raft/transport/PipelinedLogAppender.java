@@ -2,6 +2,7 @@ package io.raftlog.raft.transport;
 
 import static io.raftlog.raft.transport.FollowerProgress.NONE;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.raft.NoSpaceException;
 import io.raftlog.raft.transport.FollowerProgress.Action;
 import io.raftlog.raft.transport.FollowerProgress.Leader;
@@ -46,7 +47,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     private final HeartbeatRounds rounds;
     private final AtomicLong callIds = new AtomicLong();
-    /** Guarded by itself. Its lock is never held during I/O, or while another lock is taken. */
+    /** Its lock is never held during I/O, or while another lock is taken. */
+    @GuardedBy("itself")
     private final FollowerProgress progress;
 
     private final long term;
@@ -64,7 +66,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private final AtomicLong wakeUps = new AtomicLong(1);
 
     private volatile boolean stopped;
-    /** Guarded by this. */
+
+    @GuardedBy("this")
     private @Nullable ScheduledFuture<?> timer;
 
     /** The next request's entries while they are read. Used only by steps. */
@@ -479,7 +482,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         });
     }
 
-    /** Copies the indexes to Ratis. The caller holds the lock of {@link #progress}, so that no older copy overtakes this one. */
+    /** Copies the indexes to Ratis. The lock keeps an older copy from overtaking this one. */
+    @GuardedBy("progress")
     private void publishIndexes() {
         getFollower().updateMatchIndex(progress.matchIndex());
         if (progress.nextIndex() < getFollower().getNextIndex()) {
