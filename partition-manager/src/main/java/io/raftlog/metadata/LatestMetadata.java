@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.metadata.transaction.Transactions;
 import io.raftlog.metadata.v1.Command;
 import java.util.ArrayList;
@@ -28,10 +29,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LatestMetadata {
     private final List<Consumer<MetadataImage>> listeners = new CopyOnWriteArrayList<>();
+
+    @GuardedBy("itself")
     private final SortedMap<Long, List<CompletableFuture<MetadataImage>>> waiting = new TreeMap<>();
+
     private final List<Runnable> transactionListeners = new CopyOnWriteArrayList<>();
     private volatile MetadataImage latest = MetadataImage.EMPTY;
-    /** The version of the last image that all listeners have seen. Guarded by {@link #waiting}. */
+    /** The version of the last image that all listeners have seen. */
+    @GuardedBy("waiting")
     private long announced;
 
     private volatile Transactions transactions = new Transactions(List.of());

@@ -1,5 +1,6 @@
 package io.raftlog.metadata;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftlog.metadata.v1.Command;
@@ -41,9 +42,11 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
     private @Nullable RaftGroupHandle group;
     private @Nullable LongFunction<GroupLog> groupLogs;
 
-    // The next two fields are guarded by this object's lock and change together, because a snapshot must name the last
-    // entry that it includes.
+    // The next two fields change together, because a snapshot must name the last entry that it includes.
+    @GuardedBy("this")
     private MetadataState state;
+
+    @GuardedBy("this")
     private @Nullable EntryPosition applied;
     /** Creates a state machine without snapshots, whose state is rebuilt from the Raft log. */
     public MetadataStateMachine(LatestMetadata images) {
@@ -98,7 +101,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         restored.ifPresent(this::publishRestored);
     }
 
-    private void publishRestored(EntryPosition position) {
+    private synchronized void publishRestored(EntryPosition position) {
         images.offer(position.index(), state);
         feed.reset(position.index());
     }
@@ -146,10 +149,12 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
                 : MetadataCodec.encodeReply(reply);
     }
 
+    @GuardedBy("this")
     private boolean mayHaveObservers() {
         return state.image().nodes().size() > MAX_NODES_WITHOUT_OBSERVERS;
     }
 
+    @GuardedBy("this")
     private void addToFeed(long index, Command decoded, ByteBuffer command) {
         if (!FeedLog.carries(decoded)) {
             feed.skip(index);
@@ -195,6 +200,7 @@ public final class MetadataStateMachine implements ReplicatedStateMachine {
         return Optional.of(UnsafeByteOperations.unsafeWrap(MetadataSnapshotCodec.encode(snapshot)));
     }
 
+    @GuardedBy("this")
     private boolean isApplied(EntryPosition position) {
         return applied != null && position.index() <= applied.index();
     }

@@ -1,5 +1,6 @@
 package io.raftlog.broker.access;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.StatusNotice;
@@ -68,7 +69,8 @@ public final class NodeSecurity implements PeerSecurity {
     private final Map<Integer, X509Certificate> peerCertificates = new ConcurrentHashMap<>();
     private volatile ModeFile.Content inForce;
 
-    /** The last image that this object was given. Guarded by {@code this}. */
+    /** The last image that this object was given. */
+    @GuardedBy("this")
     private MetadataImage newest = MetadataImage.EMPTY;
 
     private volatile @Nullable FailStop failStop;

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
 import io.raftlog.metadata.MetadataImage;
@@ -42,8 +43,10 @@ final class TopicChanges {
     private final Consumer<Runnable> afterTimeout;
     private final Executor executor;
 
-    // Both are guarded by this object's lock.
+    @GuardedBy("this")
     private List<Change> waiting = new ArrayList<>();
+
+    @GuardedBy("this")
     private boolean running;
 
     /**

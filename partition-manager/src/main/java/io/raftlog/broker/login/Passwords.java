@@ -2,6 +2,7 @@ package io.raftlog.broker.login;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.metadata.access.AccessImage;
 import io.raftlog.model.ScramCredential;
 import io.raftlog.model.ScramMechanism;
@@ -39,7 +40,8 @@ final class Passwords {
     private final byte[] key = new byte[DIGEST.keyBytes()];
     private final Map<String, Verified> verified = new ConcurrentHashMap<>();
 
-    /** The least recently tried comes first. Guarded by {@code this}. */
+    /** The least recently tried comes first. */
+    @GuardedBy("this")
     private final Set<Attempt> rejected = new LinkedHashSet<>();
 
     Passwords() {

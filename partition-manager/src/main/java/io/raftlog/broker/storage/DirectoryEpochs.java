@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.DirectoryEpoch;
@@ -57,7 +58,8 @@ public final class DirectoryEpochs {
     /** The durable state. */
     private volatile Own own;
 
-    /** The ordinal for the next save. Guarded by this. */
+    /** The ordinal for the next save. */
+    @GuardedBy("this")
     private long ordinal;
 
     private volatile boolean checked;

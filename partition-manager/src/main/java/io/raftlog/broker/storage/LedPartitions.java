@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.broker.runtime.FullPass;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
@@ -23,9 +24,13 @@ public final class LedPartitions {
     private final LongSupplier nanoTime;
     private volatile boolean stale = true;
 
-    // These fields are guarded by this.
+    @GuardedBy("this")
     private Map<PartitionId, Integer> epochs = Map.of();
+
+    @GuardedBy("this")
     private Map<PartitionId, Set<Integer>> inSync = Map.of();
+
+    @GuardedBy("this")
     private final FullPass fullPass = new FullPass();
 
     LedPartitions(LocalPartitions partitions, LongSupplier nanoTime) {

@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.log.Throttle;
 import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.metadata.MetadataImage;
@@ -19,8 +20,10 @@ public final class SeedThrottle {
     private final int nodeId;
     private final Supplier<MetadataImage> images;
 
-    // These fields are guarded by this.
+    @GuardedBy("this")
     private long bytesPerSecond;
+
+    @GuardedBy("this")
     private @Nullable Throttle shared;
 
     public SeedThrottle(ReplicationQuota quota, int nodeId, Supplier<MetadataImage> images) {

@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.feed;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.metadata.LatestMetadata;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +53,7 @@ public final class FeedReceiver implements AutoCloseable {
     private final LongSupplier nanoTime;
     private volatile @Nullable Subscription subscription;
 
-    /** Guarded by {@code this}. */
+    @GuardedBy("this")
     private boolean closed;
 
     /** @param nanoTime a monotonic clock */
@@ -125,7 +127,7 @@ public final class FeedReceiver implements AutoCloseable {
 
     /** The time from one {@link #start} to the next {@link #stop}, with its own copy of the metadata. */
     private final class Subscription {
-        /** Guarded by {@code this}. */
+        @GuardedBy("this")
         private final MetadataCopy copy = new MetadataCopy(images);
 
         private volatile boolean cancelled;
@@ -185,9 +187,9 @@ public final class FeedReceiver implements AutoCloseable {
             respondedAtNanos = nanoTime.getAsLong();
             if (response.hasChunk()) {
                 ByteString state = receiveState(response, opened);
-                update(() -> copy.install(state));
+                update(target -> target.install(state));
             } else {
-                update(() -> copy.apply(response.getChanges()));
+                update(target -> target.apply(response.getChanges()));
             }
             return response.getLeaderId() != 0
                     && (response.hasChunk() || keepsUp(response.getChanges().getIndex(), index));
@@ -219,9 +221,9 @@ public final class FeedReceiver implements AutoCloseable {
             return copy.index();
         }
 
-        private synchronized void update(Runnable change) {
+        private synchronized void update(Consumer<MetadataCopy> change) {
             if (!cancelled) {
-                change.run();
+                change.accept(copy);
             }
         }
 

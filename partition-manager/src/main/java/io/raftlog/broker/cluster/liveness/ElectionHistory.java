@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.liveness;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.model.PartitionId;
@@ -26,7 +27,8 @@ public final class ElectionHistory {
     private final Supplier<List<PeerHealth>> peers;
     private final InstantSource clock;
     private final NodeMeter meter;
-    /** Guarded by {@code this}. */
+
+    @GuardedBy("this")
     private final Deque<Election> elections = new ArrayDeque<>();
 
     public ElectionHistory(UUID metadataGroup, Supplier<List<PeerHealth>> peers, InstantSource clock, NodeMeter meter) {

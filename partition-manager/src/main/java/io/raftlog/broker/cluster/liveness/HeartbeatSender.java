@@ -1,5 +1,6 @@
 package io.raftlog.broker.cluster.liveness;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.Empty;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.model.PartitionId;
@@ -28,10 +29,11 @@ public final class HeartbeatSender implements PeerPort.StreamHandler<Empty, Hear
 
     /**
      * The cached heartbeat content. All streams share it during the heartbeat interval numbered {@link #cachedTick}.
-     * Guarded by {@code this}.
      */
+    @GuardedBy("this")
     private PeerLinks.@Nullable Beat cached;
 
+    @GuardedBy("this")
     private long cachedTick;
 
     /** @param state returns this node's state, with all partitions that it leads; must not block */

@@ -2,6 +2,7 @@ package io.raftlog.broker.cluster.recovery;
 
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Sets;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.OpenReplicas;
 import io.raftlog.log.disk.CorruptLogException;
@@ -55,10 +56,12 @@ public final class LocalCopies {
     private final DataDirectory directory;
     private final OpenReplicas replicas;
 
-    /** What the retired copies have. Their records never change, and reading them may take long. Guarded by this. */
+    /** What the retired copies have. Their records never change, and reading them may take long. */
+    @GuardedBy("this")
     private final Map<RetiredCopy, Optional<Content>> contents = new HashMap<>();
 
     /** The same for the quarantined replicas. */
+    @GuardedBy("this")
     private final Map<PartitionId, Quarantined> quarantined = new HashMap<>();
 
     public LocalCopies(RaftHost host, UUID metadataGroup, DataDirectory directory, OpenReplicas replicas) {
@@ -118,6 +121,7 @@ public final class LocalCopies {
     }
 
     /** A replica that is closed may have anything, so no copy is known to be better. */
+    @GuardedBy("this")
     private Optional<Retired> betterThan(ReplicaSurvey replica, PartitionId id, List<RetiredCopy> retired) {
         Optional<Retired> best = Optional.empty();
         for (RetiredCopy files : retired.stream()
@@ -170,6 +174,7 @@ public final class LocalCopies {
     }
 
     /** Empty unless the replica has no Raft log in use, and its files are usable. */
+    @GuardedBy("this")
     private Optional<Content> quarantinedContent(PartitionId id) throws IOException {
         Path files = directory.partition(id);
         if (!host.quarantined().containsKey(id.asUuid()) || !directory.disk().isDirectory(files)) {
@@ -195,6 +200,7 @@ public final class LocalCopies {
         return content;
     }
 
+    @GuardedBy("this")
     private ReplicaSurvey.Builder describe(PartitionId id) throws IOException {
         ReplicaSurvey.Builder replica = host.recovery()
                 .state(id.asUuid())

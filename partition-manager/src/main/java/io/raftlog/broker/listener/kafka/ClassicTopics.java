@@ -3,6 +3,7 @@ package io.raftlog.broker.listener.kafka;
 import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.broker.group.hosted.KafkaGroups;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -41,7 +42,8 @@ final class ClassicTopics {
     private final KafkaBackend backend;
     private final KafkaGroups groups;
 
-    /** The topics that were left out of each member's subscription, least recently used first. Guarded by this. */
+    /** The topics that were left out of each member's subscription, least recently used first. */
+    @GuardedBy("this")
     private final Map<UUID, Set<String>> waiting = new LinkedHashMap<>(16, 0.75f, true);
 
     ClassicTopics(KafkaBackend backend) {
