@@ -1,5 +1,6 @@
 package io.raftlog.tools.console.faults;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
@@ -88,14 +89,29 @@ public final class WriterRun implements AutoCloseable {
 
     private volatile boolean stopped;
 
-    // The fields below are guarded by this. The workload is dropped at the end, because its history is large.
+    /** Dropped at the end, because its history is large. */
+    @GuardedBy("this")
     private @Nullable Workload workload;
+
+    @GuardedBy("this")
     private boolean written;
+
+    @GuardedBy("this")
     private long failed;
+
+    @GuardedBy("this")
     private long checkDueMs = NEVER;
+
+    @GuardedBy("this")
     private boolean checking;
+
+    @GuardedBy("this")
     private Optional<Workload.Check> lastCheck = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<ErrorReport> writeFailure = Optional.empty();
+
+    @GuardedBy("this")
     private Optional<ErrorReport> checkFailure = Optional.empty();
 
     private WriterRun(LocalCluster cluster, ClientConfig config, InstantSource clock, LongSupplier nanoTime) {

@@ -1,5 +1,6 @@
 package io.raftlog.tools.console.records;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -19,8 +20,11 @@ final class AbortableOutput extends FilterOutputStream {
 
     private final LongSupplier nanoTime;
 
-    // The write in progress, if any. Guarded by this.
+    // The write in progress, if any.
+    @GuardedBy("this")
     private @Nullable Thread writer;
+
+    @GuardedBy("this")
     private long startNanos;
 
     AbortableOutput(OutputStream out, LongSupplier nanoTime) {

@@ -2,6 +2,7 @@ package io.raftlog.tools.console.web;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.Credentials;
 import io.raftlog.client.RaftlogClient;
@@ -55,10 +56,11 @@ final class Sessions implements AutoCloseable {
     private final SecureRandom random = new SecureRandom();
     private final String salt = newToken();
 
-    /** The least recently used comes first. Guarded by {@code this}. */
+    /** The least recently used comes first. */
+    @GuardedBy("this")
     private final Map<String, Entry> entries = new LinkedHashMap<>();
 
-    /** Guarded by {@code this}. */
+    @GuardedBy("this")
     private boolean closed;
 
     Sessions(Supplier<ClientConfig> cluster, Function<ClientConfig, RaftlogClient> connector, InstantSource clock) {
