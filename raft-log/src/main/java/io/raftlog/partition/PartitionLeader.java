@@ -1,5 +1,6 @@
 package io.raftlog.partition;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.common.Futures;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Truncate;
@@ -63,16 +64,25 @@ final class PartitionLeader {
     private final Runnable onFailure;
     private final UnknownProducers unknown = new UnknownProducers();
 
+    @GuardedBy("this")
     private final ArrayDeque<PendingBatch> waiting = new ArrayDeque<>();
     /** The queued and in-flight batches by base offset, so that a retry can wait for the commit of its original. */
+    @GuardedBy("this")
     private final Map<Long, PendingBatch> pending = new HashMap<>();
 
+    @GuardedBy("this")
     private int waitingBytes;
+
+    @GuardedBy("this")
     private int entriesInFlight;
+
+    @GuardedBy("this")
     private boolean proposing;
     /** Whether the partition has joined a round that has not begun yet. */
+    @GuardedBy("this")
     private boolean awaitsRound;
 
+    @GuardedBy("this")
     private boolean ended;
 
     /**
@@ -246,7 +256,8 @@ final class PartitionLeader {
         return refuseIfStillLeader(refused.refusal());
     }
 
-    /** Decides whether to admit a batch. The caller must hold the lock. */
+    /** Decides whether to admit a batch. */
+    @GuardedBy("this")
     private Admission decide(BatchMeta batch, @Nullable ProducerSequence producer, String owner) {
         Admission admission = speculative.decide(unknown.resumes(batch) ? batch.atSequenceZero() : batch);
         if (admission instanceof Admission.Refused refusal && refusal.refusal().code() == ErrorCode.UNKNOWN_PRODUCER) {
@@ -298,10 +309,8 @@ final class PartitionLeader {
                                         "the leader of term " + term + " cannot confirm that it still leads")));
     }
 
-    /**
-     * Enqueues an admitted batch, or returns the result of its original if it is a duplicate. The caller must hold the
-     * lock.
-     */
+    /** Enqueues an admitted batch, or returns the result of its original if it is a duplicate. */
+    @GuardedBy("this")
     private CompletableFuture<AppendResult> accept(
             Admission admission, BatchMeta meta, RecordBatch batch, ByteBuffer bytes) {
         return admission instanceof Admission.Duplicate duplicate
@@ -309,7 +318,8 @@ final class PartitionLeader {
                 : enqueue(meta, batch, bytes);
     }
 
-    /** Assigns offsets to a batch and queues it for the next entry. The caller must hold the lock. */
+    /** Assigns offsets to a batch and queues it for the next entry. */
+    @GuardedBy("this")
     private CompletableFuture<AppendResult> enqueue(BatchMeta meta, RecordBatch batch, ByteBuffer bytes) {
         var accepted =
                 new PendingBatch(speculative.nextOffset(), meta, batch, bytes.slice(), new CompletableFuture<>());
@@ -322,6 +332,7 @@ final class PartitionLeader {
     }
 
     /** The result for a retried batch. It has the original's offset and completes when the original is committed. */
+    @GuardedBy("this")
     private CompletableFuture<AppendResult> duplicateResult(long baseOffset) {
         PendingBatch original = pending.get(baseOffset);
         if (original == null) {
@@ -392,6 +403,7 @@ final class PartitionLeader {
      * Whether waiting would enlarge the next entry. Producers that wait for each record send batches of one, and a delay would
      * only slow them down.
      */
+    @GuardedBy("this")
     private boolean hasBacklog(List<PendingBatch> entry) {
         return (entry.size() > 1 || !waiting.isEmpty()) && entry.get(0).meta().count() > 1;
     }
