@@ -208,7 +208,7 @@ class FollowerProgressProperties {
                         replies.add(new Reply(refused, () -> fail(refused, true)));
                     }
                 }
-                case COMMIT -> commit = leader.size() - 1; // With the other follower.
+                case COMMIT -> commit = leader.size() - 1L; // With the other follower.
                 case SLEEP -> now += TimeUnit.MILLISECONDS.toNanos(40L * amount);
             }
         }
