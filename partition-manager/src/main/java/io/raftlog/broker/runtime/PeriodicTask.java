@@ -1,6 +1,7 @@
 package io.raftlog.broker.runtime;
 
 import io.raftlog.common.DaemonThreads;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
@@ -10,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Runs a task repeatedly on a dedicated thread. Each run returns the delay until the next run; {@link #wake} triggers a
@@ -111,7 +113,10 @@ public final class PeriodicTask implements AutoCloseable {
             // Catch Error too. Otherwise the executor would swallow it, and the task would never run again.
             recurringFailure = lastRunFailed ? e : null;
             lastRunFailed = true;
-            LOG.error("{} failed; it runs again in {} s", name, FAILURE_BACKOFF.toSeconds(), e);
+            // A failure of the disk may pass, and gets a notice if it recurs. Any other failure is a bug.
+            LOG.atLevel(e instanceof UncheckedIOException ? Level.WARN : Level.ERROR)
+                    .setCause(e)
+                    .log("{} failed; it runs again in {} s", name, FAILURE_BACKOFF.toSeconds());
             delay = FAILURE_BACKOFF;
         }
         synchronized (this) {
