@@ -26,7 +26,7 @@ final class FollowerReadMutants {
                     List.of(in(PARTITION + "WriteQueue", "hasUnwrittenBelow")
                             .whole()
                             .isLeftOut()),
-                    replica("aFollowerNeverServesARecordThatItHasYetToOverwrite", "read before it is overwritten")),
+                    replica("aFollowerNeverServesARecordThatItHasYetToOverwrite", "has leader epoch 3 instead of 4")),
             new Mutant(
                     "M39-cut",
                     "a follower that is cut off keeps its consumers, which get no new records",
