@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,10 +64,10 @@ public final class LeadershipHandover {
         this.roundTripMs = roundTripMs;
     }
 
-    /** Calls {@link #handOver} for a node that is stopping, and logs how many groups the node still leads. */
+    /** Calls {@link #handOverAll} for a node that is stopping, and logs how many groups the node still leads. */
     public void handOverBeforeStop(Duration timeout) throws InterruptedException {
         stopping = true;
-        int handedOver = handOver(groups::open, timeout);
+        int handedOver = handOverAll(timeout);
         long remaining = groups.open().stream()
                 .filter(group ->
                         groups.status(group).filter(RaftGroupStatus::leader).isPresent())
@@ -79,14 +80,35 @@ public final class LeadershipHandover {
     }
 
     /**
-     * Transfers leadership until none of these groups that this node leads has an eligible successor, or until the timeout expires.
+     * Transfers all groups of a node that cannot lead. A damaged replica is the last choice, but it still takes writes. In an outage of
+     * the bucket, all replicas of a tiered partition count as damaged.
      *
-     * @return how many groups were handed over
+     * @return how many groups were handed over before the timeout
      */
-    int handOver(Supplier<Set<UUID>> candidates, Duration timeout) throws InterruptedException {
+    int handOverAll(Duration timeout) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        return handOver(groups::open, this::isToIntactReplica, deadlineNanos)
+                + handOver(groups::open, transfer -> true, deadlineNanos);
+    }
+
+    /**
+     * Transfers groups that another replica may serve better. A damaged one would only hand them back.
+     *
+     * @return how many groups were handed over before the timeout
+     */
+    int handOver(Supplier<Set<UUID>> unwanted, Duration timeout) throws InterruptedException {
+        return handOver(unwanted, this::isToIntactReplica, System.nanoTime() + timeout.toNanos());
+    }
+
+    private boolean isToIntactReplica(Transfer transfer) {
+        return !groups.isDamagedOn(transfer.group(), transfer.successor());
+    }
+
+    /** Continues until none of the candidates that this node leads has an allowed transfer left. */
+    private int handOver(Supplier<Set<UUID>> candidates, Predicate<Transfer> allowed, long deadlineNanos)
+            throws InterruptedException {
         int handedOver = 0;
-        List<Transfer> transfers = transfers(candidates.get());
+        List<Transfer> transfers = transfers(candidates.get(), allowed);
         while (!transfers.isEmpty() && System.nanoTime() < deadlineNanos) {
             for (int i = 0; i < transfers.size() && System.nanoTime() < deadlineNanos; i += MAX_CONCURRENT_TRANSFERS) {
                 // A successor may have failed since the transfers were planned.
@@ -96,21 +118,20 @@ public final class LeadershipHandover {
                                 .toList();
                 handedOver += run(batch, deadlineNanos);
             }
-            transfers = transfers(candidates.get());
+            transfers = transfers(candidates.get(), allowed);
         }
         return handedOver;
     }
 
-    private List<Transfer> transfers(Set<UUID> candidates) {
+    private List<Transfer> transfers(Set<UUID> candidates, Predicate<Transfer> allowed) {
         List<Transfer> transfers = new ArrayList<>();
         for (UUID group : candidates) {
             List<Transfer> possible = groups.status(group)
                     .filter(RaftGroupStatus::leader)
                     .map(status -> TransferTargets.caughtUp(status, contactTimeout)
-                            .filter(follower ->
-                                    mayLead.test(follower.nodeId()) && !groups.isDamagedOn(group, follower.nodeId()))
+                            .filter(follower -> mayLead.test(follower.nodeId()))
                             .map(follower -> new Transfer(group, follower.nodeId()))
-                            .filter(transfer -> !tried.contains(transfer))
+                            .filter(transfer -> !tried.contains(transfer) && allowed.test(transfer))
                             .toList())
                     .orElse(List.of());
             if (!possible.isEmpty()) {

@@ -66,8 +66,8 @@ public final class RefusalHandover {
     public Duration run() throws InterruptedException {
         unreadyPasses = ready.getAsBoolean() ? 0 : unreadyPasses + 1;
         boolean all = unfit.getAsBoolean() || unreadyPasses > STARTUP_GRACE_PASSES;
-        int handedOver = new LeadershipHandover(groups, contactTimeout, mayLead, roundTripMs)
-                .handOver(all ? groups::open : unwanted, HANDOVER_TIMEOUT);
+        var handover = new LeadershipHandover(groups, contactTimeout, mayLead, roundTripMs);
+        int handedOver = all ? handover.handOverAll(HANDOVER_TIMEOUT) : handover.handOver(unwanted, HANDOVER_TIMEOUT);
         if (handedOver > 0) {
             LOG.info("handed over {} groups that this node cannot lead", handedOver);
         }

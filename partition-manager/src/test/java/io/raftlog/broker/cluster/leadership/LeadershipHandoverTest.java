@@ -23,7 +23,7 @@ class LeadershipHandoverTest {
             groups.lead(new UUID(1, group), 5, follower(2, 0, 10), follower(3, 0, 10));
         }
 
-        handover.handOver(groups::open, Duration.ofMinutes(1));
+        handover.handOverAll(Duration.ofMinutes(1));
 
         assertThat(groups.transfers.stream().collect(Collectors.groupingBy(Transfer::to, Collectors.counting())))
                 .containsEntry(2, 10L)
@@ -34,7 +34,7 @@ class LeadershipHandoverTest {
     void aDeadOrLaggingFollowerIsSkipped() throws Exception {
         groups.lead(new UUID(1, 1), 500, follower(2, 400, 10), follower(3, 0, 9_000));
 
-        handover.handOver(groups::open, Duration.ofMinutes(1));
+        handover.handOverAll(Duration.ofMinutes(1));
 
         assertThat(groups.transfers).isEmpty();
     }
@@ -44,7 +44,7 @@ class LeadershipHandoverTest {
         groups.lead(new UUID(1, 1), 5, follower(2, 0, 10), follower(3, 1, 10));
         ineligible.add(2);
 
-        int handedOver = handover.handOver(groups::open, Duration.ofMinutes(1));
+        int handedOver = handover.handOverAll(Duration.ofMinutes(1));
 
         assertThat(groups.transfers).containsExactly(new Transfer(new UUID(1, 1), 3));
         assertThat(handedOver).isEqualTo(1);
@@ -55,7 +55,7 @@ class LeadershipHandoverTest {
         groups.lead(new UUID(1, 1), 5, follower(2, 0, 10), follower(3, 0, 10));
         groups.transfersSucceed = false;
 
-        handover.handOver(groups::open, Duration.ofMinutes(1));
+        handover.handOverAll(Duration.ofMinutes(1));
 
         assertThat(groups.transfers).containsExactly(new Transfer(new UUID(1, 1), 2), new Transfer(new UUID(1, 1), 3));
     }
@@ -66,15 +66,15 @@ class LeadershipHandoverTest {
         groups.transferTime = Duration.ofSeconds(3);
         var distant = new LeadershipHandover(groups, Duration.ofSeconds(1), node -> true, () -> 500);
 
-        assertThat(handover.handOver(groups::open, Duration.ofMinutes(1))).isZero();
-        assertThat(distant.handOver(groups::open, Duration.ofMinutes(1))).isOne();
+        assertThat(handover.handOverAll(Duration.ofMinutes(1))).isZero();
+        assertThat(distant.handOverAll(Duration.ofMinutes(1))).isOne();
     }
 
     @Test
     void aZeroTimeoutStartsNoTransfer() throws Exception {
         groups.lead(new UUID(1, 1), 5, follower(2, 0, 10));
 
-        handover.handOver(groups::open, Duration.ZERO);
+        handover.handOverAll(Duration.ZERO);
 
         assertThat(groups.transfers).isEmpty();
     }

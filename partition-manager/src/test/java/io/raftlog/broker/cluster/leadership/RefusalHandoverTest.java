@@ -117,6 +117,32 @@ class RefusalHandoverTest {
         assertThat(groups.transfers).isEmpty();
     }
 
+    /** As in an outage of the bucket, which is also when disks fill up. */
+    @Test
+    void ifAllReplicasAreDamagedOnlyALeaderThatCannotWriteHandsOver() throws Exception {
+        groups.lead(GROUP, 7, follower(2, 0, 10));
+        damaged.add(GROUP);
+        groups.damagedNodes.add(2);
+
+        handover.run();
+        assertThat(groups.transfers).isEmpty();
+
+        diskLow.set(true);
+        handover.run();
+        assertThat(groups.transfers).containsExactly(new MemoryGroups.Transfer(GROUP, 2));
+    }
+
+    @Test
+    void aLeaderThatCannotWritePrefersAnIntactReplica() throws Exception {
+        groups.lead(GROUP, 7, follower(2, 0, 10), follower(3, 0, 10));
+        groups.damagedNodes.add(2);
+        diskLow.set(true);
+
+        handover.run();
+
+        assertThat(groups.transfers).containsExactly(new MemoryGroups.Transfer(GROUP, 3));
+    }
+
     @Test
     void aDamagedReplicaHandsOverToAnIntactOne() throws Exception {
         groups.lead(GROUP, 7, follower(2, 0, 10), follower(3, 0, 10));
