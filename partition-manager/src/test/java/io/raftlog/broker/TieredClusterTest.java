@@ -18,6 +18,7 @@ import io.raftlog.protocol.v1.DeleteTopicRequest;
 import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.protocol.v1.SkipLostRecordsRequest;
 import io.raftlog.protocol.v1.TruncateCopyRequest;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
@@ -235,6 +236,32 @@ class TieredClusterTest {
 
         nodes.files(1).flipBit(NodeFiles.groupOf(orders));
 
+        assertThat(readAll()).isEqualTo(acknowledged);
+    }
+
+    @Test
+    void aBatchIsNotGivenUpWhileTheBucketCannotBeAsked() throws Exception {
+        start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));
+        produce();
+        eventually().until(() -> uploadedEnd() == 1);
+        Path object = objects().get(0);
+        nodes.stop(1);
+        Path saved = Files.move(object, folder.resolve("saved"));
+        nodes.files(1).flipBit(NodeFiles.groupOf(orders));
+        nodes.startNode(1);
+        awaitNotice(1, "raftlog partition skip");
+        Path away = Files.move(bucket(), folder.resolve("away"));
+        Files.move(saved, away.resolve(bucket().relativize(object)));
+
+        var skip = SkipLostRecordsRequest.newBuilder().setPartition(orders).setToOffset(1);
+        assertThat(nodes.client(1)
+                        .cluster()
+                        .skipLostRecords(skip.build())
+                        .getError()
+                        .getMessage())
+                .contains("could not look for offset 0", "bucket");
+
+        Files.move(away, bucket());
         assertThat(readAll()).isEqualTo(acknowledged);
     }
 

@@ -234,6 +234,16 @@ final class ReplicaRepairer {
                             + " of " + nameOf(replica),
                     "start the missing nodes. If their disks are lost, add --force");
         }
+        Optional<String> failure = report.flatMap(DamageReport::failure);
+        if (!lost.isEmpty() && failure.isPresent() && !skip.request().force()) {
+            // The missing offsets are those of an earlier attempt. A copy may have turned up since.
+            return refuse(
+                    skip,
+                    ErrorCode.STORAGE_FAILED,
+                    "node " + nodeId + " could not look for " + DamageReport.describe(lost) + " of " + nameOf(replica)
+                            + " in all copies: " + failure.get(),
+                    "mend that, and run the command again. If that copy is lost, add --force");
+        }
         boolean waits =
                 skip.request().onlyWithAborts() && replica.repair().inspection().mayLackAborts();
         if (skip.request().apply() && !lost.isEmpty() && !waits) {
