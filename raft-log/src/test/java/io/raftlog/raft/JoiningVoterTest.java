@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A group elects a leader although a member has missed a configuration entry. */
+/** A group elects a leader although a member has missed a configuration entry, or the leader is not in it. */
 class JoiningVoterTest {
     private static final UUID GROUP = new UUID(17, 46);
     private static final Duration DEADLINE = Duration.ofSeconds(20);
@@ -38,6 +39,7 @@ class JoiningVoterTest {
     private final RaftMember leader = both.get(0);
     private final RaftMember joining = both.get(1);
     private final Map<RaftMember, RaftHost> hosts = new HashMap<>();
+    private final List<String> halts = new CopyOnWriteArrayList<>();
 
     @AfterEach
     void stop() throws IOException {
@@ -45,6 +47,7 @@ class JoiningVoterTest {
         for (RaftHost host : hosts.values()) {
             host.close();
         }
+        assertThat(halts).isEmpty();
     }
 
     /** The group grows from one voter to two, and its leader restarts before the new voter has the final configuration. */
@@ -111,6 +114,34 @@ class JoiningVoterTest {
                 .succeedsWithin(DEADLINE);
     }
 
+    /** A member that is leaving can be elected in the joint configuration. It then commits a configuration without itself (Raft §6). */
+    @Test
+    void aLeaderThatCommitsItsOwnRemovalClosesOnlyThatReplica() throws Exception {
+        for (RaftMember member : both) {
+            start(member).addGroup(GROUP, both);
+        }
+        assertThat(host(leader).submit(GROUP, both, ByteBuffer.allocate(3), DEADLINE))
+                .succeedsWithin(DEADLINE);
+
+        // Either of the two may lead.
+        List<RaftMember> staying = await().atMost(DEADLINE)
+                .until(
+                        () -> {
+                            host(leader).setMembers(GROUP, List.of(joining));
+                            host(joining).setMembers(GROUP, List.of(leader));
+                            return both.stream()
+                                    .filter(member -> host(member).groups().contains(GROUP))
+                                    .toList();
+                        },
+                        open -> open.size() == 1);
+
+        assertThat(host(staying.get(0)).submit(GROUP, staying, ByteBuffer.allocate(3), DEADLINE))
+                .succeedsWithin(DEADLINE);
+        for (RaftMember member : both) {
+            host(member).removeGroup(GROUP);
+        }
+    }
+
     private RaftHost host(RaftMember member) {
         return Objects.requireNonNull(hosts.get(member));
     }
@@ -127,9 +158,7 @@ class JoiningVoterTest {
                         folder.resolve("node-" + member.nodeId()),
                         member.address(),
                         ELECTION_TIMEOUT,
-                        (reason, cause) -> {
-                            throw new AssertionError(reason, cause);
-                        }),
+                        (reason, cause) -> halts.add(reason)),
                 groupId -> (position, command) -> command);
         hosts.put(member, host);
         return host;

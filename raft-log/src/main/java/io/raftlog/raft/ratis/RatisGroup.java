@@ -127,9 +127,13 @@ public final class RatisGroup implements RaftGroupHandle {
     }
 
     public static boolean wasRemoved(RaftServer server, RaftServer.Division division) {
-        // A replica learns of its removal only as a candidate. But if the whole server is closing, the group closed for
-        // that reason, and not because of a removal.
-        return division.getInfo().isCandidate() && !server.getLifeCycleState().isClosingOrClosed();
+        // A replica learns of its removal as a candidate, or commits it as a leader that was elected in the joint
+        // configuration.
+        boolean hasLeft =
+                division.getInfo().isLeader() && division.getRaftConf().getPeer(division.getId()) == null;
+        // If the whole server is closing, the group closed for that reason.
+        return (division.getInfo().isCandidate() || hasLeft)
+                && !server.getLifeCycleState().isClosingOrClosed();
     }
 
     @Override
