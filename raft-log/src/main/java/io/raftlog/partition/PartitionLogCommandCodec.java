@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftlog.format.Format;
+import io.raftlog.log.remote.RemoteSegment;
+import io.raftlog.log.remote.RemoteSegments;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
@@ -239,6 +241,15 @@ final class PartitionLogCommandCodec {
             if (version < 2 || !(change.hasAdded() || change.hasRestored())) {
                 throw new IllegalArgumentException(
                         "partition command of version " + version + " with an unknown change of remote segments");
+            }
+            // A follower must refuse what it could not apply. The constructors check the offsets.
+            if (change.hasAdded()) {
+                RemoteSegment.of(change.getAdded());
+            } else {
+                RemoteSegments.of(change.getRestored().getOlder());
+                if (change.getRestored().getLogStartOffset() < 0) {
+                    throw new IllegalArgumentException("partition command with a negative log start offset");
+                }
             }
             return change;
         } catch (InvalidProtocolBufferException e) {
