@@ -79,6 +79,14 @@ enum Explanation {
             ".*java\\.io\\.IOException: Input/output error",
             Cause.FAILED_FSYNC),
 
+    /** An fsync failed in a replica that was closing, as for the deletion of its topic. Its earlier checkpoint stays. */
+    LAST_CHECKPOINT_NOT_FORCED(
+            "org.apache.ratis.server.impl.StateMachineUpdater",
+            "\\S+: Failed to close .*",
+            "java\\.lang\\.IllegalStateException: last checkpoint failed",
+            ".*java\\.io\\.IOException: Input/output error",
+            Cause.FAILED_FSYNC),
+
     /** Compaction may fail on a full disk, where it cannot even create its files. */
     COMPACTION_ON_A_FULL_DISK(
             "io.raftlog.broker.storage.CompactionScheduler",

@@ -54,6 +54,13 @@ class NodeLogCheckerTest {
             will try again in 1 s
             java.io.IOException: Input/output error
             """),
+            entry(Explanation.LAST_CHECKPOINT_NOT_FORCED, """
+            2026-11-21T03:41:40.672Z WARN  [n4@verify-churn-1/1-StateMachineUpdater] o.a.r.s.i.StateMachineUpdater: \
+            n4@verify-churn-1/1-StateMachineUpdater: Failed to close RatisLogBackedStateMachine RatisLogBackedStateMachine-128:n4:verify-churn-1/1
+            java.lang.IllegalStateException: last checkpoint failed
+            Caused by: java.lang.IllegalStateException: the records in /n could not be forced
+            Caused by: java.io.IOException: Input/output error
+            """),
             entry(Explanation.COMPACTION_ON_A_FULL_DISK, """
             2026-11-21T03:41:40.672Z ERROR [log-cleaner] i.r.b.s.CompactionScheduler: verify.compacted/1 cannot be compacted; \
             will try again in 1 s
@@ -162,6 +169,7 @@ class NodeLogCheckerTest {
                 Explanation.DAMAGE_FOUND_AT_START,
                 Explanation.DAMAGE_FOUND_BY_COMPACTION,
                 Explanation.COMPACTION_NOT_FORCED,
+                Explanation.LAST_CHECKPOINT_NOT_FORCED,
                 Explanation.COMPACTION_ON_A_FULL_DISK,
                 Explanation.DAMAGE_FOUND_BY_READING);
     }
