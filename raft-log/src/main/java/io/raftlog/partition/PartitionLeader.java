@@ -34,11 +34,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Proposals are submitted outside the lock.
  */
 final class PartitionLeader {
-    /**
-     * @param maxEntryBytes largest total size of several batches in one entry; a larger batch gets an entry of its own
-     * @param maxEntries largest number of entries in flight
-     */
-    record Limits(int maxEntryBytes, int maxEntries, ProducerThrottle producers, ProposalRounds rounds) {}
+    /** @param maxEntryBytes largest total size of several batches in one entry; a larger batch gets an entry of its own */
+    record Limits(int maxEntryBytes, ProducerThrottle producers, ProposalRounds rounds) {}
 
     /** This many waiting bytes do not wait for a round, because larger entries are no more efficient. */
     static final int FULL_ENTRY_BYTES = 256 << 10;
@@ -74,10 +71,7 @@ final class PartitionLeader {
     private int waitingBytes;
 
     @GuardedBy("this")
-    private int entriesInFlight;
-
-    @GuardedBy("this")
-    private boolean proposing;
+    private boolean entryInFlight;
     /** Whether the partition has joined a round that has not begun yet. */
     @GuardedBy("this")
     private boolean awaitsRound;
@@ -356,14 +350,11 @@ final class PartitionLeader {
     }
 
     private synchronized boolean mayPropose() {
-        return !ended
-                && !waiting.isEmpty()
-                && entriesInFlight < limits.maxEntries()
-                && (!awaitsRound || waitingBytes >= FULL_ENTRY_BYTES);
+        return !ended && !waiting.isEmpty() && !entryInFlight && (!awaitsRound || waitingBytes >= FULL_ENTRY_BYTES);
     }
 
     private synchronized @Nullable List<PendingBatch> takeEntry() {
-        if (proposing || !mayPropose()) {
+        if (!mayPropose()) {
             return null;
         }
         var entry = new ArrayList<PendingBatch>();
@@ -387,8 +378,7 @@ final class PartitionLeader {
         }
         int taken = entry.stream().mapToInt(batch -> batch.meta().sizeBytes()).sum();
         waitingBytes -= taken;
-        proposing = true;
-        entriesInFlight++;
+        entryInFlight = true;
         return entry;
     }
 
@@ -421,13 +411,7 @@ final class PartitionLeader {
             data.add(prefix);
             data.add(batch.bytes().position(prefix.remaining()));
         }
-        try {
-            return group.propose(PartitionLogCommandCodec.encode(command, group.clusterLevel()), data);
-        } finally {
-            synchronized (this) {
-                proposing = false;
-            }
-        }
+        return group.propose(PartitionLogCommandCodec.encode(command, group.clusterLevel()), data);
     }
 
     private void settled(List<PendingBatch> entry, long proposedNanos, @Nullable Throwable failure) {
@@ -437,7 +421,7 @@ final class PartitionLeader {
         }
         boolean more;
         synchronized (this) {
-            entriesInFlight--;
+            entryInFlight = false;
             awaitsRound = awaitsRound
                     || (hasBacklog(entry)
                             && limits.rounds().join(proposedNanos, () -> executor.execute(this::beginRound)));

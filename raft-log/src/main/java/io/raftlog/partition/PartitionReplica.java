@@ -113,8 +113,6 @@ public final class PartitionReplica implements LocalPartition {
      * latency.
      */
     private static final int MAX_ENTRY_BYTES = RecordBatch.DEFAULT_MAX_BYTES;
-    /** The limit for entries that are proposed but not applied yet. */
-    private static final int MAX_ENTRIES_IN_FLIGHT = 1;
 
     private final PartitionId id;
     private final PartitionStateMachine machine;
@@ -158,8 +156,8 @@ public final class PartitionReplica implements LocalPartition {
     private static PartitionReplica open(
             PartitionId id, Path directory, Settings settings, Executor executor, Disk disk, @Nullable ReplicaSeed seed)
             throws IOException {
-        var limits = new PartitionLeader.Limits(
-                MAX_ENTRY_BYTES, MAX_ENTRIES_IN_FLIGHT, settings.producers().apply(id), settings.rounds());
+        var limits =
+                new PartitionLeader.Limits(MAX_ENTRY_BYTES, settings.producers().apply(id), settings.rounds());
         var files = OpenFiles.open(directory, settings.log(), disk);
         return new PartitionReplica(
                 id, new PartitionStateMachine(id, files, limits, executor, seed, settings.bucket()));

@@ -93,7 +93,7 @@ class CheckpointCrashProperties {
             machine = new PartitionStateMachine(
                     id,
                     files,
-                    new PartitionLeader.Limits(1 << 20, 1, ProducerThrottle.NONE, ProposalRounds.NONE),
+                    new PartitionLeader.Limits(1 << 20, ProducerThrottle.NONE, ProposalRounds.NONE),
                     Runnable::run,
                     null,
                     Bucket.NONE);

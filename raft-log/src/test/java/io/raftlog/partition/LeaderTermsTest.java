@@ -37,7 +37,7 @@ class LeaderTermsTest {
                 new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0),
                 () -> files,
                 highWatermark::wakeAll,
-                new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE, ProposalRounds.NONE),
+                new PartitionLeader.Limits(1 << 20, ProducerThrottle.NONE, ProposalRounds.NONE),
                 Runnable::run,
                 () -> group);
     }

@@ -64,7 +64,7 @@ class LogMaintainerTest {
         machine = new PartitionStateMachine(
                 id,
                 files,
-                new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE, ProposalRounds.NONE),
+                new PartitionLeader.Limits(1 << 20, ProducerThrottle.NONE, ProposalRounds.NONE),
                 Runnable::run,
                 null,
                 Bucket.NONE);

@@ -36,7 +36,7 @@ class PartitionLeaderTest {
             applied,
             group,
             new PartitionLeader.Limits(
-                    1_100, 1, (owner, isNew) -> this.throttle.tryAcquire(owner, isNew), ProposalRounds.NONE),
+                    1_100, (owner, isNew) -> this.throttle.tryAcquire(owner, isNew), ProposalRounds.NONE),
             Runnable::run,
             failures::incrementAndGet);
 
@@ -101,7 +101,7 @@ class PartitionLeaderTest {
                 TERM,
                 applied,
                 group,
-                new PartitionLeader.Limits(Integer.MAX_VALUE, 1, ProducerThrottle.NONE, ProposalRounds.NONE),
+                new PartitionLeader.Limits(Integer.MAX_VALUE, ProducerThrottle.NONE, ProposalRounds.NONE),
                 Runnable::run,
                 failures::incrementAndGet);
         int tiny = 2 * PartitionLogCommandCodec.MAX_BATCHES;
@@ -133,7 +133,7 @@ class PartitionLeaderTest {
                 TERM,
                 applied,
                 group,
-                new PartitionLeader.Limits(Integer.MAX_VALUE, 1, ProducerThrottle.NONE, rounds),
+                new PartitionLeader.Limits(Integer.MAX_VALUE, ProducerThrottle.NONE, rounds),
                 Runnable::run,
                 failures::incrementAndGet);
         busy.append(List.of(records == 1 ? Batches.of("a") : Batches.of("a", "b")), "");

@@ -59,7 +59,7 @@ class PartitionStateMachineTest {
         var opened = new PartitionStateMachine(
                 id,
                 OpenFiles.open(directory, new LogSettings(1 << 20, 4096), new LocalDisk()),
-                new PartitionLeader.Limits(1 << 20, 2, ProducerThrottle.NONE, ProposalRounds.NONE),
+                new PartitionLeader.Limits(1 << 20, ProducerThrottle.NONE, ProposalRounds.NONE),
                 Runnable::run,
                 null,
                 Bucket.NONE);
@@ -85,12 +85,10 @@ class PartitionStateMachineTest {
     @Test
     void anAppendAfterARejectedOneIsRejected() {
         append("a");
-        append("b");
-        group.held.remove();
+        var rejected = (AppendBatches) group.held.remove().command();
+        var next = new AppendBatches(TERM, rejected.nextOffset(), rejected.batches());
 
-        assertThat(machine.admits(
-                        TERM,
-                        PartitionLogCommandCodec.encode(group.held.element().command(), 1)))
+        assertThat(machine.admits(TERM, PartitionLogCommandCodec.encode(next, 1)))
                 .isFalse();
     }
 
