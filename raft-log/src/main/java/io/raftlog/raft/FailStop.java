@@ -2,8 +2,6 @@ package io.raftlog.raft;
 
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Halts this node when it can no longer keep its guarantees.
@@ -22,18 +20,5 @@ public interface FailStop {
     /** Like {@link #halt(String, Throwable)}, for a problem with one Raft group. */
     default void halt(@Nullable UUID group, String reason, Throwable cause) {
         halt(group == null ? reason : reason + " in group " + group, cause);
-    }
-
-    /** Halts the process without shutdown hooks, which would still send messages to other nodes. */
-    static FailStop ofProcess() {
-        Logger log = LoggerFactory.getLogger(FailStop.class);
-        return (reason, cause) -> {
-            try {
-                log.error("this node stops: {}", reason, cause);
-                System.err.println("raftlog: this node stops: " + reason + ": " + cause);
-            } finally {
-                Runtime.getRuntime().halt(EXIT_STATUS);
-            }
-        };
     }
 }

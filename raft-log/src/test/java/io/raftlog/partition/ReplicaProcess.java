@@ -53,7 +53,7 @@ final class ReplicaProcess {
                 directory.resolve("raft"),
                 members.get(node - 1).address(),
                 Duration.ofMillis(400),
-                FailStop.ofProcess(),
+                ReplicaProcess::halt,
                 // Checkpoint and purge frequently, but retain the entries of a lagging replica, because seeding is
                 // disabled.
                 new RaftLogPolicy(2 << 10, Duration.ofMillis(300), 1 << 20));
@@ -100,5 +100,11 @@ final class ReplicaProcess {
         return result instanceof FetchResult.Fetched fetched
                 ? String.join(" ", Batches.read(fetched.batches()))
                 : "refused " + ((FetchResult.Refused) result).refusal().code();
+    }
+
+    private static void halt(String reason, Throwable cause) {
+        System.err.println("this replica stops: " + reason);
+        cause.printStackTrace();
+        Runtime.getRuntime().halt(FailStop.EXIT_STATUS);
     }
 }
