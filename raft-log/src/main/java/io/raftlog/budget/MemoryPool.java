@@ -54,7 +54,7 @@ public final class MemoryPool {
      * @param evicted the number of leases evicted since the start
      * @param refused the number of failed {@link Lease#tryAcquire} calls and abandoned waits since the start
      */
-    public record Usage(long capacity, long usedBytes, int waiting, long evicted, long refused) {}
+    public record Usage(int waiting, long evicted, long refused) {}
 
     /** The totals of one owner. It exists while any lease of the owner holds or waits for bytes. */
     private static final class Account {
@@ -146,7 +146,7 @@ public final class MemoryPool {
     }
 
     public synchronized Usage usage() {
-        return new Usage(capacity, usedBytes, waiting.size(), evictions, refusals);
+        return new Usage(waiting.size(), evictions, refusals);
     }
 
     /** The memory of one request, response or frame. A lease can be reused after its release. Thread-safe. */

@@ -41,10 +41,6 @@ public interface LocalPartition {
 
     CompletableFuture<Void> readable(long offset, Isolation isolation);
 
-    default CompletableFuture<Void> readable(long offset) {
-        return readable(offset, Isolation.READ_UNCOMMITTED);
-    }
-
     FetchResult fetchAsFollower(long offset, int maxBytes, Isolation isolation);
 
     CompletableFuture<Void> readableAsFollower(long offset, Isolation isolation);

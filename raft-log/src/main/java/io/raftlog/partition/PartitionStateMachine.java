@@ -307,7 +307,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     @Override
-    public List<ByteBuffer> read(EntryPosition position, ByteBuffer command) throws IOException {
+    public List<ByteBuffer> read(ByteBuffer command) throws IOException {
         if (!(PartitionLogCommandCodec.decode(command) instanceof AppendBatches append)) {
             return List.of();
         }

@@ -48,7 +48,7 @@ public interface LogBackedStateMachine extends ReplicatedStateMachine {
      * @throws DamagedEntryException if the files do not contain the data, because they are damaged or the entry was truncated
      *     meanwhile
      */
-    List<ByteBuffer> read(EntryPosition position, ByteBuffer command) throws IOException;
+    List<ByteBuffer> read(ByteBuffer command) throws IOException;
 
     /**
      * Called when the entries from {@code index} on, inclusive, are removed from the Raft log because they conflict

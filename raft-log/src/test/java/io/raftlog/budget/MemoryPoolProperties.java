@@ -111,7 +111,7 @@ class MemoryPoolProperties {
 
         assertThat(honest).noneMatch(request -> request.evicted);
         all.forEach(Request::end);
-        assertThat(simulation.pool.usage().usedBytes()).isZero();
+        assertThat(simulation.pool.usedBytes()).isZero();
         assertThat(simulation.pool.usage().waiting()).isZero();
         simulation.check(100);
         assertThat(simulation.checks).as("an idle pool schedules nothing").isEmpty();

@@ -184,11 +184,9 @@ class CheckpointCrashProperties {
             assertThat(machine.checkpoint().map(taken -> taken.applied().index()))
                     .isEqualTo(model.position().map(EntryPosition::index));
             assertThat(machine.applied().stateCopy()).isEqualTo(model.stateCopy());
-            for (var held : raftLog.entrySet()) {
-                Entry entry = held.getValue();
+            for (Entry entry : raftLog.values()) {
                 if (entry.command() instanceof AppendBatches append) {
-                    ByteBuffer read = machine.read(new EntryPosition(TERM, held.getKey()), entry.header())
-                            .get(0);
+                    ByteBuffer read = machine.read(entry.header()).get(0);
                     RecordBatch batch = RecordBatch.of(read);
                     assertThat(batch.baseOffset()).isEqualTo(append.baseOffset());
                     assertThat(batch.crc()).isEqualTo(append.batches().get(0).crc());

@@ -400,7 +400,7 @@ class JournalSimulationProperties {
         private void requireData(List<Entry> kept) throws IOException {
             for (Entry entry : kept) {
                 if (!entry.data().isEmpty()) {
-                    assertThat(machine().read(entry.position(), entry.command()))
+                    assertThat(machine().read(entry.command()))
                             .containsExactly(entry.data().asReadOnlyByteBuffer());
                 }
             }

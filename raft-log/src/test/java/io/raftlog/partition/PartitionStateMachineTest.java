@@ -150,8 +150,7 @@ class PartitionStateMachineTest {
         commit(entry);
 
         assertThat(machine.highWatermark().offset()).isEqualTo(1);
-        var batch = RecordBatch.of(machine.read(
-                        new EntryPosition(TERM, 0), PartitionLogCommandCodec.encode((AppendBatches) entry.command(), 1))
+        var batch = RecordBatch.of(machine.read(PartitionLogCommandCodec.encode((AppendBatches) entry.command(), 1))
                 .get(0));
         assertThat(batch.crcMatches()).isTrue();
     }
@@ -163,8 +162,7 @@ class PartitionStateMachineTest {
         enter(entry);
         flipLastBit(directory.resolve("00000000000000000000.log"));
 
-        assertThatThrownBy(() ->
-                        machine.read(new EntryPosition(TERM, 0), PartitionLogCommandCodec.encode(entry.command(), 1)))
+        assertThatThrownBy(() -> machine.read(PartitionLogCommandCodec.encode(entry.command(), 1)))
                 .isInstanceOf(DamagedEntryException.class)
                 .hasMessageContainingAll("the batch at offset 0", "does not match its Raft entry");
     }

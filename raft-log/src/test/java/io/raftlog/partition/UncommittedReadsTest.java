@@ -55,7 +55,7 @@ class UncommittedReadsTest {
     @Test
     void anUncommittedRecordIsNeitherReadNorFound() {
         commit(write("a"), 0);
-        var readable = replica.readable(1);
+        var readable = replica.readable(1, Isolation.READ_UNCOMMITTED);
 
         HeldRaftGroup.Held written = write("b");
 

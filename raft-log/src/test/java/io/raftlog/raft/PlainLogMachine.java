@@ -27,7 +27,7 @@ public class PlainLogMachine implements LogBackedStateMachine {
     public void force() {}
 
     @Override
-    public List<ByteBuffer> read(EntryPosition position, ByteBuffer command) throws DamagedEntryException {
+    public List<ByteBuffer> read(ByteBuffer command) throws DamagedEntryException {
         return List.of();
     }
 

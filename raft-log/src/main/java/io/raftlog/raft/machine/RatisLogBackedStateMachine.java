@@ -198,9 +198,8 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
 
     private void readFromFiles(LogEntryProto entry, CompletableFuture<ByteString> fromDisk) throws IOException {
         try {
-            var position = new EntryPosition(entry.getTerm(), entry.getIndex());
-            fromDisk.complete(Bytes.share(machine.read(
-                    position, Bytes.buffer(entry.getStateMachineLogEntry().getLogData()))));
+            fromDisk.complete(Bytes.share(
+                    machine.read(Bytes.buffer(entry.getStateMachineLogEntry().getLogData()))));
         } catch (DamagedEntryException e) {
             fromDisk.completeExceptionally(e);
         }

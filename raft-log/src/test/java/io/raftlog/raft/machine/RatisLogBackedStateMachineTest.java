@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.budget.HeapShare;
 import io.raftlog.raft.DamagedEntryException;
-import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.PlainLogMachine;
 import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.checkpoint.Checkpointer;
@@ -197,7 +196,7 @@ class RatisLogBackedStateMachineTest {
         }
 
         @Override
-        public List<ByteBuffer> read(EntryPosition position, ByteBuffer command) throws DamagedEntryException {
+        public List<ByteBuffer> read(ByteBuffer command) throws DamagedEntryException {
             DamagedEntryException damaged = unreadable;
             if (damaged != null) {
                 throw damaged;

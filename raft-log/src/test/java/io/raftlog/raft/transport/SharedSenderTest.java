@@ -3,7 +3,6 @@ package io.raftlog.raft.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.PlainLogMachine;
@@ -108,7 +107,7 @@ class SharedSenderTest {
             }
 
             @Override
-            public List<ByteBuffer> read(EntryPosition position, ByteBuffer command) {
+            public List<ByteBuffer> read(ByteBuffer command) {
                 reading.complete(null);
                 diskReturns.join();
                 return List.of(ByteBuffer.allocate(1));
