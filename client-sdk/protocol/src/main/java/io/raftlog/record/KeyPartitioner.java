@@ -23,10 +23,6 @@ public final class KeyPartitioner {
         return partitionFor(ByteBuffer.wrap(key), partitionCount);
     }
 
-    public static int murmur2(byte[] key) {
-        return murmur2(ByteBuffer.wrap(key));
-    }
-
     /** Hashes the bytes from position to limit. Does not change the buffer. */
     public static int murmur2(ByteBuffer key) {
         ByteBuffer bytes = key.slice().order(ByteOrder.LITTLE_ENDIAN);

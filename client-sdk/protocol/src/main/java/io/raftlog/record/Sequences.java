@@ -22,15 +22,5 @@ public final class Sequences {
         return (sequence + records) & Integer.MAX_VALUE;
     }
 
-    /** The sequence of the record after the one numbered {@code sequence}. */
-    public static int next(int sequence) {
-        return plus(sequence, 1);
-    }
-
-    /** Whether a batch that begins with {@code candidate} follows one that ended with {@code last}. */
-    public static boolean isNext(int last, int candidate) {
-        return candidate == next(last);
-    }
-
     private Sequences() {}
 }

@@ -75,7 +75,7 @@ class KafkaOracleProperties {
 
     @Property
     void keysArePartitionedAsInKafka(@ForAll byte[] key) {
-        assertThat(KeyPartitioner.murmur2(key)).isEqualTo(Utils.murmur2(key));
+        assertThat(KeyPartitioner.murmur2(ByteBuffer.wrap(key))).isEqualTo(Utils.murmur2(key));
         assertThat(KeyPartitioner.partitionFor(key, 7)).isEqualTo(Utils.toPositive(Utils.murmur2(key)) % 7);
     }
 

@@ -18,11 +18,7 @@ class SequencesProperties {
 
     @Example
     void theSequenceAfterTheMaximumIsZero() {
-        assertThat(Sequences.next(Integer.MAX_VALUE)).isZero();
-        assertThat(Sequences.isNext(Integer.MAX_VALUE, 0)).isTrue();
-        assertThat(Sequences.isNext(4, 5)).isTrue();
-        assertThat(Sequences.isNext(4, 4)).isFalse();
-        assertThat(Sequences.isNext(4, 6)).isFalse();
+        assertThat(Sequences.plus(Integer.MAX_VALUE, 1)).isZero();
     }
 
     @Example

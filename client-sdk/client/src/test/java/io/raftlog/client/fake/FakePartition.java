@@ -169,7 +169,7 @@ public final class FakePartition {
                 }
             }
             RecordBatch last = remembered.getLast();
-            if (!Sequences.isNext(last.lastSequence(), batch.baseSequence())) {
+            if (batch.baseSequence() != Sequences.plus(last.lastSequence(), 1)) {
                 return batch.baseSequence() <= last.lastSequence()
                         ? refused(ErrorCode.DUPLICATE_TOO_OLD, "sequence " + batch.baseSequence())
                         : refused(
