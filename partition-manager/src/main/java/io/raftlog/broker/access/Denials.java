@@ -44,10 +44,6 @@ public final class Denials {
         return permissions.isEmpty();
     }
 
-    public boolean contains(Permission permission) {
-        return permissions.contains(permission);
-    }
-
     /** The denied permissions, in the order of the request. */
     public Set<Permission> permissions() {
         return permissions;

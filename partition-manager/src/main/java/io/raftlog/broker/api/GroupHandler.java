@@ -221,10 +221,8 @@ public final class GroupHandler {
 
     public CompletableFuture<ListGroupsResponse> list() {
         return withRedirect(coordinator.list())
-                .thenApply(groups -> ListGroupsResponse.newBuilder()
-                        .setCoordinatorId(nodeId)
-                        .addAllGroups(groups)
-                        .build());
+                .thenApply(groups ->
+                        ListGroupsResponse.newBuilder().addAllGroups(groups).build());
     }
 
     public CompletableFuture<DescribeGroupResponse> describe(DescribeGroupRequest request) {

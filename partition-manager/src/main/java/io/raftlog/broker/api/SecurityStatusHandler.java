@@ -7,7 +7,6 @@ import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.access.AccessCodec;
 import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.ExplainAccessRequest;
 import io.raftlog.protocol.v1.ExplainAccessResponse;
@@ -63,7 +62,6 @@ public record SecurityStatusHandler(MetadataAccess metadata, SecurityPeers peers
                 .setMode(SecurityProtos.toProto(image.access().mode()))
                 .addAllNodes(nodes)
                 .addAllSilentNodes(silent)
-                .setUnconfirmed(AccessCodec.unconfirmed(image.access()))
                 .addAllSuggestions(SecurityProtos.aclsToProto(authorizer.suggest(observed)))
                 .build();
     }

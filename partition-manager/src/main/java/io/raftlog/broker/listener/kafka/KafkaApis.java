@@ -41,12 +41,10 @@ final class KafkaApis {
     private final IntSupplier clusterLevel;
     private Consumer<String> onDisconnect = connectionId -> {};
 
-    /** @param clusterLevel the cluster level in this node's copy of the metadata */
-    KafkaApis(Api api, IntSupplier clusterLevel) {
-        this(api, clusterLevel, Runnable::run);
-    }
-
-    /** @param bulk parses and starts each {@link BulkRequest} */
+    /**
+     * @param clusterLevel the cluster level in this node's copy of the metadata
+     * @param bulk parses and starts each {@link BulkRequest}
+     */
     KafkaApis(Api api, IntSupplier clusterLevel, Executor bulk) {
         this.bulk = new KeyedExecutor(bulk);
         this.api = api;

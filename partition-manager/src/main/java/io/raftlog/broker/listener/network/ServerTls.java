@@ -128,10 +128,6 @@ public final class ServerTls implements AutoCloseable {
         return new ServerTls(contexts, handshakes, new Transport.Encrypted(List.of()));
     }
 
-    public boolean hasKeys() {
-        return handshakes.isPresent();
-    }
-
     /**
      * Puts TLS at the head of a new connection's pipeline. The other handlers receive a {@link Transport} event, and
      * then only plain text. Call this after all other handlers that are added first.
