@@ -148,11 +148,7 @@ public record Manifest(
      * @param metadata the metadata that was committed with the offset
      * @param jobs of a queue: which records are finished, delayed and dead, in Base64; absent from old backups
      */
-    public record GroupOffset(String topic, int partition, long offset, String metadata, Optional<String> jobs) {
-        public GroupOffset(String topic, int partition, long offset, String metadata) {
-            this(topic, partition, offset, metadata, Optional.empty());
-        }
-    }
+    public record GroupOffset(String topic, int partition, long offset, String metadata, Optional<String> jobs) {}
 
     /**
      * Returns a manifest that is restricted to the given topics. It keeps their committed offsets, and the settings of
