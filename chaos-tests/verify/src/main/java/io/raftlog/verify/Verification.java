@@ -91,12 +91,6 @@ public final class Verification {
         return run(clients, extra, Optional.of(testbed), RECOVERY_TIMEOUT, plan, progress);
     }
 
-    /** Verifies a cluster on this machine with raftlog's own client library. */
-    public static VerifyResult run(Testbed testbed, VerifyPlan plan, Consumer<String> progress)
-            throws IOException, InterruptedException {
-        return run(testbed, new RaftlogLibrary(testbed.cluster().clientConfig()), plan, progress);
-    }
-
     /**
      * Verifies a move to a cluster on this machine. The history begins on the migration's source.
      *

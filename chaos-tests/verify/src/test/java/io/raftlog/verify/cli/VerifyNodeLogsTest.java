@@ -7,6 +7,7 @@ import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.admin.report.VerifyResult;
 import io.raftlog.tools.cluster.LocalCluster;
+import io.raftlog.verify.RaftlogLibrary;
 import io.raftlog.verify.Verification;
 import io.raftlog.verify.VerifyPlan;
 import io.raftlog.verify.WorkloadPlan;
@@ -46,7 +47,8 @@ class VerifyNodeLogsTest {
             VerifyPlan plan = VerifyPlan.scenario(
                     WorkloadPlan.of("logs", 7).withReplicationFactor(1), Duration.ofSeconds(2), List.of(), report);
 
-            VerifyResult result = Verification.run(testbed, plan, step -> {});
+            VerifyResult result = Verification.run(
+                    testbed, new RaftlogLibrary(testbed.cluster().clientConfig()), plan, step -> {});
 
             assertThat(result.problems()).isEmpty();
             assertThat(result.anomalies()).isEqualTo(Map.of("server-assert", 1L));
