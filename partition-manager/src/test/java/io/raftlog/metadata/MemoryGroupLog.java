@@ -9,7 +9,6 @@ import io.raftlog.metadata.v1.TransactionChange;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -94,7 +93,6 @@ public final class MemoryGroupLog {
             if (i < survivors) {
                 apply(proposal.command());
             }
-            leadership.lostReplies.add(proposal.reply());
         }
         leadership = new Leadership();
         return leadership;
@@ -119,7 +117,6 @@ public final class MemoryGroupLog {
             return 1;
         }
 
-        private final List<CompletableFuture<MetadataReply>> lostReplies = new ArrayList<>();
         private boolean deposed;
 
         @Override
@@ -142,9 +139,7 @@ public final class MemoryGroupLog {
 
         private CompletableFuture<Long> propose(Command command) {
             CompletableFuture<MetadataReply> reply = new CompletableFuture<>();
-            if (deposed) {
-                lostReplies.add(reply);
-            } else {
+            if (!deposed) {
                 // Encode and decode the command, as replication would.
                 proposals.add(new Proposal(
                         MetadataCodec.decodeCommand(MetadataCodec.encodeCommand(command, Format.NEWEST_LEVEL)), reply));

@@ -57,10 +57,6 @@ public final class FakeNode {
         return new NodeAddress("127.0.0.1", port);
     }
 
-    public boolean isRunning() {
-        return server != null;
-    }
-
     /**
      * Starts the node, on its previous port if it had one. Binding is retried, because a client that tries to reach the
      * node may occupy that port for a moment.

@@ -29,7 +29,6 @@ public final class MemoryGroups implements RaftGroups {
     public final Set<UUID> joined = new HashSet<>();
     public final Map<UUID, RaftGroupMembership> memberships = new HashMap<>();
     public final List<Set<Integer>> changes = new ArrayList<>();
-    final List<UUID> resigned = new ArrayList<>();
     public final Map<UUID, RaftGroupStatus> statuses = new HashMap<>();
     public final Set<UUID> broken = new HashSet<>();
     public final Map<UUID, String> quarantined = new HashMap<>();
@@ -114,7 +113,6 @@ public final class MemoryGroups implements RaftGroups {
 
     @Override
     public CompletableFuture<Void> resign(UUID groupId) {
-        resigned.add(groupId);
         return CompletableFuture.completedFuture(null);
     }
 

@@ -31,7 +31,6 @@ public final class ScriptedNode {
     private final List<Election> elections = new ArrayList<>();
     private List<ReplicaStatus.Follower> followers = List.of();
     private Optional<NodeStatus.MetadataReplica> metadata = Optional.empty();
-    private String rack = "";
     private String version = "0.1.0";
     private boolean voter = true;
     private boolean silent;
@@ -57,11 +56,6 @@ public final class ScriptedNode {
                 Map.of(),
                 Map.of(),
                 Optional.empty());
-    }
-
-    public ScriptedNode rack(String rack) {
-        this.rack = rack;
-        return this;
     }
 
     ScriptedNode version(String version) {
@@ -147,7 +141,7 @@ public final class ScriptedNode {
                 new NodeAddress("127.0.0.1", 9400 + id),
                 silent ? Optional.empty() : Optional.of(status()),
                 silent ? "refused" : "",
-                rack,
+                /* rack= */ "",
                 voter,
                 Optional.empty());
     }
