@@ -27,13 +27,16 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
@@ -56,6 +59,16 @@ final class SoakLoad implements AutoCloseable {
 
     private static final Map<String, String> COMPACTED =
             Map.of("cleanup.policy", "compact", "segment.ms", "60000", "delete.retention.ms", "300000");
+
+    private static final Map<String, String> TIERED = Map.of(
+            "remote.storage.enable",
+            "true",
+            "retention.ms",
+            "300000",
+            "local.retention.ms",
+            "0",
+            "segment.ms",
+            "20000");
 
     private interface Step {
         void run(int number) throws Exception;
@@ -80,6 +93,7 @@ final class SoakLoad implements AutoCloseable {
         for (String topic : List.of("events", "payments", "visits", "jobs", "prices")) {
             createTopic(topic, topic.equals("events") ? PARTITIONS : 2, topic.equals("prices") ? COMPACTED : DELETED);
         }
+        createTopic("archive", 2, TIERED);
     }
 
     /** Each element starts a workload and returns. A workload may need the records of an earlier one. */
@@ -89,6 +103,7 @@ final class SoakLoad implements AutoCloseable {
                 this::startPrices,
                 this::startPayments,
                 this::startJobs,
+                this::startArchive,
                 () -> every(4_000, "short-lived producers", writers, this::visit),
                 () -> every(8_000, "short-lived groups", writers, this::report),
                 () -> every(40_000, "short-lived topics", writers, this::experiment));
@@ -225,6 +240,46 @@ final class SoakLoad implements AutoCloseable {
                 poll -> worker.poll(POLL_TIMEOUT).forEach(job -> unfinishedJobs.remove(job.key())));
     }
 
+    /** 20 records of 1 KB a second, most of which are only in the bucket. A report reads the last three minutes again and again. */
+    private void startArchive() {
+        var producer = opened(sdk.producer(Serdes.string(), Serdes.string()).build());
+        every(1_000, "archive bursts", writers, burst -> {
+            for (int i = 0; i < 20; i++) {
+                producer.send(io.raftlog.client.ProducerRecord.of("archive", "" + (burst / 2 * 20 + i), PADDING)
+                                .withPartition(burst % 2))
+                        .exceptionally(failure -> {
+                            failures.add(failure);
+                            return null;
+                        });
+            }
+        });
+        every(20_000, "archive replays", writers, number -> replay(new TopicPartition("archive", number % 2)));
+    }
+
+    private void replay(TopicPartition partition) throws Exception {
+        long firstLocal = admin.listOffsets(Map.of(partition, OffsetSpec.earliestLocal()))
+                .partitionResult(partition)
+                .get()
+                .offset();
+        try (var consumer = consumer(Map.of())) {
+            consumer.assign(List.of(partition));
+            long end = Objects.requireNonNull(
+                    consumer.endOffsets(List.of(partition)).get(partition));
+            var next = new AtomicLong(Math.max(0, end - 1_800));
+            consumer.seek(partition, next.get());
+            await().pollInSameThread()
+                    .dontCatchUncaughtExceptions()
+                    .atMost(TIMEOUT)
+                    .until(() -> {
+                        for (var record : consumer.poll(POLL_TIMEOUT)) {
+                            assertThat(record.key()).isEqualTo("" + next.getAndIncrement());
+                            count("records from the bucket").addAndGet(record.offset() < firstLocal ? 1 : 0);
+                        }
+                        return next.get() >= end;
+                    });
+        }
+    }
+
     /** A script that logs in, writes one record, and ends. */
     private void visit(int number) throws Exception {
         if (number % 2 == 0) {
@@ -249,7 +304,7 @@ final class SoakLoad implements AutoCloseable {
 
     private void experiment(int number) throws Exception {
         String topic = "experiment-" + number;
-        createTopic(topic, 3, Map.of());
+        createTopic(topic, 3, number % 2 == 0 ? Map.of() : TIERED);
         try (var producer = producer(Map.of())) {
             producer.send(new ProducerRecord<>(topic, PADDING)).get();
         }
@@ -279,6 +334,7 @@ final class SoakLoad implements AutoCloseable {
                     .hasValue(count("payments written").get());
             assertThat(unfinishedJobs).isEmpty();
         });
+        assertThat(count("records from the bucket")).hasPositiveValue();
     }
 
     List<Throwable> failures() {

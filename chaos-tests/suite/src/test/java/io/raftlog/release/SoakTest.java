@@ -34,7 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs a secured cluster, a mirror and a standby under {@link SoakLoad}. The resources of each process must level off, and no node may
+ * Runs a secured cluster with a bucket, a mirror and a standby under {@link SoakLoad}. The resources of each process and the bucket must level off, and no node may
  * log a warning while all nodes run. The samples and logs stay in {@code target/soak}.
  *
  * <p>{@code raftlog.soak.minutes} sets the duration, and {@code raftlog.soak.archive} an archive to run in place of this build.
@@ -68,13 +68,15 @@ class SoakTest {
             "producer.id.expiration.ms", "600000",
             "transactional.id.expiration.ms", "600000",
             "offsets.retention.minutes", "10",
+            "remote.delete.delay.ms", "60000",
             "group.max.groups", "400");
 
     private enum Resource {
         HEAP_KIB(2_048),
         THREADS(10),
         DESCRIPTORS(20),
-        DISK_KIB(4_096);
+        DISK_KIB(4_096),
+        OBJECTS(20);
 
         /** How much the resource varies between samples without any growth. */
         final long noise;
@@ -174,6 +176,8 @@ class SoakTest {
                     "" + (founders.size() + 1),
                     "default.replication.factor",
                     "" + nodes.size(),
+                    "remote.url",
+                    "file://" + Files.createDirectories(bucketOf(id)),
                     "security.file",
                     folder.resolve("cluster.pem").toString()));
             settings.put(node, own);
@@ -184,6 +188,10 @@ class SoakTest {
             processes.put(node, raftlog.startNode(node, settings(node)));
         }
         raftlog.run("cluster health --wait 120s" + on(nodes.get(0)));
+    }
+
+    private Path bucketOf(String cluster) {
+        return folder.resolve("bucket-" + cluster);
     }
 
     private void restartOneByOne() throws Exception {
@@ -221,40 +229,57 @@ class SoakTest {
 
     private void sample(Duration elapsed) throws IOException {
         for (var entry : processes.entrySet()) {
-            for (Resource resource : Resource.values()) {
-                long value = measure(entry.getKey(), entry.getValue().pid(), resource, elapsed);
-                samples.computeIfAbsent(new Series(entry.getKey(), resource), key -> new ArrayList<>())
-                        .add(value);
-                Files.writeString(
-                        folder.resolve("samples.csv"),
-                        "%d,%s,%s,%d%n".formatted(elapsed.toSeconds(), entry.getKey(), resource, value),
-                        StandardOpenOption.CREATE,
-                        StandardOpenOption.APPEND);
-            }
+            String name = entry.getKey();
+            long pid = entry.getValue().pid();
+            record(elapsed, name, Resource.HEAP_KIB, liveHeapKib(name, pid, elapsed));
+            record(
+                    elapsed,
+                    name,
+                    Resource.THREADS,
+                    list(new File("/proc/" + pid + "/task")).count());
+            record(
+                    elapsed,
+                    name,
+                    Resource.DESCRIPTORS,
+                    list(new File("/proc/" + pid + "/fd")).count());
+            record(
+                    elapsed,
+                    name,
+                    Resource.DISK_KIB,
+                    size(folder.resolve(name).resolve("data").toFile()) / 1024);
         }
+        File bucket = bucketOf("soak").toFile();
+        record(elapsed, "bucket", Resource.DISK_KIB, size(bucket) / 1024);
+        record(elapsed, "bucket", Resource.OBJECTS, countFiles(bucket));
     }
 
-    private long measure(String name, long pid, Resource resource, Duration elapsed) throws IOException {
-        return switch (resource) {
-            case HEAP_KIB -> {
-                Instant start = Instant.now();
-                // The histogram counts live objects, and shows which of them have grown.
-                String histogram = SystemTool.run(
-                                Path.of(System.getProperty("java.home"), "bin", "jcmd")
-                                        .toString(),
-                                "" + pid,
-                                "GC.class_histogram")
-                        .strip();
-                histograms.add(new Histogram(start, Instant.now()));
-                Files.writeString(
-                        Files.createDirectories(folder.resolve(name)).resolve("heap-" + elapsed.toSeconds() + ".txt"),
-                        histogram);
-                yield Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) / 1024;
-            }
-            case THREADS -> list(new File("/proc/" + pid + "/task")).count();
-            case DESCRIPTORS -> list(new File("/proc/" + pid + "/fd")).count();
-            case DISK_KIB -> size(folder.resolve(name).resolve("data").toFile()) / 1024;
-        };
+    private void record(Duration elapsed, String name, Resource resource, long value) throws IOException {
+        samples.computeIfAbsent(new Series(name, resource), key -> new ArrayList<>())
+                .add(value);
+        Files.writeString(
+                folder.resolve("samples.csv"),
+                "%d,%s,%s,%d%n".formatted(elapsed.toSeconds(), name, resource, value),
+                StandardOpenOption.CREATE,
+                StandardOpenOption.APPEND);
+    }
+
+    private long liveHeapKib(String name, long pid, Duration elapsed) throws IOException {
+        Instant start = Instant.now();
+        // The histogram counts live objects, and shows which of them have grown.
+        String histogram = SystemTool.run(
+                        Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
+                        "" + pid,
+                        "GC.class_histogram")
+                .strip();
+        histograms.add(new Histogram(start, Instant.now()));
+        Files.writeString(
+                Files.createDirectories(folder.resolve(name)).resolve("heap-" + elapsed.toSeconds() + ".txt"),
+                histogram);
+        return Long.parseLong(histogram.substring(histogram.lastIndexOf(' ') + 1)) / 1024;
+    }
+
+    private static long countFiles(File file) {
+        return file.isFile() ? 1 : list(file).mapToLong(SoakTest::countFiles).sum();
     }
 
     /** Leaves out the journal, whose files take long to reach their fixed size. A file that is deleted meanwhile has no size. */
