@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.BiFunction;
@@ -103,6 +104,16 @@ final class MetadataRecorder {
 
     /** The other logs take these branches, but not at the boundary of their condition. */
     private void boundaries() {
+        restore(MetadataReplayer.snapshot(new MetadataState()));
+        for (Command command : List.of(
+                register(1, 0, ""),
+                register(2, 0, ""),
+                Commands.raiseLevel(level, Set.of(1)),
+                Commands.raiseLevel(level, Set.of(1, 2)))) {
+            log.apply(
+                    ByteString.copyFrom(MetadataCodec.encodeCommand(command, 1)).toByteArray());
+        }
+
         newCluster(2);
         apply(Commands.createTopic(MetadataFixture.topicId(1), "t", 1, 1, Map.of(), 0, List.of(List.of(1))));
         apply(Commands.removeNode(1, true));

@@ -24,8 +24,6 @@ class MetadataReplayTest {
             + "|model\\.|protocol\\.(Names|SecurityProtos|ByteStrings)).*";
 
     private static final String EXCUSED = """
-            MetadataState.raiseLevel      3  0.9.0 has only level 1
-            TopicDecisions.apply          5  from level 2 on
             AccessDraft.change            1  the codec refuses an empty command
             MembershipRules.decide        1  the codec refuses an empty command
             MetadataState.decide          1  the codec refuses an empty command

@@ -1,14 +1,22 @@
 package io.raftlog.partition;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.raftlog.log.remote.RemoteSegment;
+import io.raftlog.log.remote.RemoteSegments;
 import io.raftlog.partition.PartitionLogCommand.AdvanceLogStart;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
 import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
+import io.raftlog.partition.PartitionLogCommand.ChangeRemote;
 import io.raftlog.partition.PartitionLogCommand.ForgetProducers;
+import io.raftlog.partition.PartitionLogCommand.LimitCompaction;
+import io.raftlog.partition.PartitionLogCommand.Truncate;
 import io.raftlog.partition.v1.QueueChange;
 import io.raftlog.partition.v1.QueueChanges;
 import io.raftlog.partition.v1.QueueRange;
+import io.raftlog.partition.v1.RemoteChange;
+import io.raftlog.partition.v1.StoredCheckpoint;
 import io.raftlog.partition.v1.StoredQueues;
 import io.raftlog.record.TransactionMarker;
 import io.raftlog.replay.ExtremeValues;
@@ -44,6 +52,9 @@ final class PartitionRecorder {
         }
         try (var log = new RecordedLog(directory, "extremes", replica)) {
             new PartitionRecorder(level, replica, log).extremes();
+        }
+        try (var log = new RecordedLog(directory, "tiering", replica)) {
+            new PartitionRecorder(level, replica, log).tiering();
         }
     }
 
@@ -81,6 +92,97 @@ final class PartitionRecorder {
         // The last byte of the number of batches.
         applyDamaged(Arrays.copyOf(valid, 22), 21, 0);
         manyDeadRanges();
+        newPartition();
+        log.apply(bytes(changeQueues(QueueChange.newBuilder().setLevel(level))));
+        manyDeadRanges();
+        manyWaitingRanges();
+    }
+
+    /** Uploads that race with retention and truncations, and replicas that have lost their list of remote segments. */
+    private void tiering() throws IOException {
+        for (int partition = 0; partition < 20; partition++) {
+            newPartition();
+            for (int i = 0; i < 200; i++) {
+                PartitionState state = replica.state();
+                long offset = Math.max(0, state.nextOffset() + random.nextInt(-30, 3));
+                switch (random.nextInt(40)) {
+                    case 0 -> log.apply(bytes(new Truncate(term++, oneIn(6) ? 0 : offset)));
+                    case 1 -> log.apply(bytes(new LimitCompaction(term, offset)));
+                    case 2 -> loseAndRestoreStart();
+                    case 3, 4, 5, 6, 7, 8, 9, 10 -> log.apply(bytes(added(upload())));
+                    default -> log.apply(bytes(next(4)));
+                }
+            }
+        }
+        newPartition();
+        log.apply(bytes(new AppendBatches(term, 0, List.of(batch(-1)))));
+        ChangeRemote upload = added(segment(0, 1));
+        byte[] before = replica.snapshot();
+        for (List<Message> variants : ExtremeValues.variants(upload.change()).values()) {
+            for (Message variant : variants) {
+                log.apply(bytes(new ChangeRemote(term, (RemoteChange) variant)));
+                log.restore(before);
+            }
+        }
+        log.apply(bytes(new ChangeRemote(term, RemoteChange.getDefaultInstance())));
+        RemoteChange.Builder withGap = RemoteChange.newBuilder();
+        withGap.getRestoredBuilder()
+                .getOlderBuilder()
+                .addSegments(segment(0, 1).toProto())
+                .addSegments(segment(2, 3).toProto());
+        log.apply(bytes(new ChangeRemote(term, withGap.build())));
+        for (PartitionLogCommand command : List.of(new Truncate(term, 0), new LimitCompaction(term, 0), upload)) {
+            byte[] valid = bytes(command);
+            // The format of level 1 has none of these commands.
+            applyDamaged(valid.clone(), 0, 1);
+            for (int position = 2; position < valid.length; position++) {
+                applyDamaged(valid.clone(), position, -1);
+            }
+        }
+    }
+
+    /** Usually continues the list, or takes the place of its first segment. */
+    private RemoteSegment upload() {
+        PartitionState state = replica.state();
+        List<RemoteSegment> listed = state.remote().segments();
+        int error = oneIn(4) ? random.nextInt(-2, 3) : 0;
+        if (!listed.isEmpty() && oneIn(4)) {
+            return segment(state.logStartOffset() + error, listed.get(0).endOffset() + (oneIn(4) ? 1 : 0));
+        }
+        long base = (listed.isEmpty() ? state.logStartOffset() : state.remote().endOffset()) + error;
+        return segment(base, base + random.nextInt(1, 12));
+    }
+
+    private RemoteSegment segment(long from, long to) {
+        long base = Math.max(0, from);
+        long end = Math.max(base + 1, to);
+        return new RemoteSegment(base, end, end, 61, (int) term, 1, 99, random.nextInt(2), random.nextLong());
+    }
+
+    private ChangeRemote added(RemoteSegment segment) {
+        return new ChangeRemote(
+                term, RemoteChange.newBuilder().setAdded(segment.toProto()).build());
+    }
+
+    /** The log begins at a local segment, as after the loss of the checkpoint. The restored list may be late, or come twice. */
+    private void loseAndRestoreStart() throws IOException {
+        RemoteSegments listed = replica.state().remote();
+        long listedStart = replica.state().logStartOffset();
+        long lostStart = Math.min(
+                replica.state().nextOffset(), Math.max(listedStart, listed.endOffset() + random.nextInt(-4, 2)));
+        log.apply(bytes(new AdvanceLogStart(term, lostStart)));
+        log.restore(StoredCheckpoint.parseFrom(replica.snapshot()).toBuilder()
+                .setRemote(RemoteSegments.LOST.toProto())
+                .build()
+                .toByteArray());
+        if (oneIn(2)) {
+            log.apply(bytes(added(upload())));
+        }
+        for (int changes = random.nextInt(1, 3); changes > 0; changes--) {
+            RemoteChange.Restored restored = listed.toRestore(listedStart, lostStart - (oneIn(4) ? 1 : 0));
+            log.apply(bytes(new ChangeRemote(
+                    term, RemoteChange.newBuilder().setRestored(restored).build())));
+        }
     }
 
     /** See {@link ExtremeValues}. */
@@ -173,9 +275,10 @@ final class PartitionRecorder {
                 .setQueue(name)
                 .setVersion(oneIn(5) ? random.nextInt(100) : 0)
                 .setDelete(oneIn(40));
-        if (level > 1 && oneIn(60)) {
+        if (oneIn(60)) {
             change.setLevel(level);
         }
+        change.setCopied(oneIn(20));
         long next = replica.state().queues().toProto().getQueuesList().stream()
                 .filter(queue -> queue.getName().equals(name))
                 .mapToLong(StoredQueues.Queue::getNext)
@@ -196,8 +299,8 @@ final class PartitionRecorder {
                     .setStatusValue(random.nextInt(5))
                     .setDeliveries(random.nextInt(2))
                     .setRetries(oneIn(5) ? 1 : 0)
-                    .setExcused(level > 1 && oneIn(5) ? 1 : 0)
-                    .setSessionBound(level > 1 && oneIn(5))
+                    .setExcused(oneIn(5) ? 1 : 0)
+                    .setSessionBound(oneIn(5))
                     .setNotBeforeMs(oneIn(5) ? 1_000 : 0);
         }
         return change;
@@ -216,6 +319,33 @@ final class PartitionRecorder {
         }
         change.addRangesBuilder().setFirst(1_011).setEnd(1_012);
         log.apply(bytes(changeQueues(change)));
+    }
+
+    /** Fills several pages with delayed jobs, and then finishes, kills and deletes some in each. */
+    private void manyWaitingRanges() {
+        int jobs = 3_000;
+        newPartition();
+        log.apply(bytes(new AppendBatches(term, 0, List.of(new BatchMeta(61, jobs, 0, 0, -1, (short) -1, -1)))));
+        QueueChange.Builder change = QueueChange.newBuilder().setQueue("jobs").setLevel(level);
+        change.getResetBuilder();
+        for (int offset = 0; offset < jobs; offset++) {
+            change.addRangesBuilder()
+                    .setFirst(offset)
+                    .setEnd(offset + 1L)
+                    .setStatus(QueueRange.Status.UNFINISHED)
+                    .setDeliveries(random.nextInt(1, 3))
+                    .setNotBeforeMs(1_800_000_000_000L + random.nextInt(100_000));
+        }
+        log.apply(bytes(changeQueues(change)));
+        for (int i = 0; i < 100; i++) {
+            int first = random.nextInt(jobs - 100);
+            change = QueueChange.newBuilder().setQueue("jobs");
+            change.addRangesBuilder()
+                    .setFirst(first)
+                    .setEnd(first + random.nextLong(1, 100))
+                    .setStatusValue(random.nextInt(4));
+            log.apply(bytes(oneIn(10) ? new AdvanceLogStart(term, 20L * i) : changeQueues(change)));
+        }
     }
 
     private ChangeQueues changeQueues(QueueChange.Builder change) {

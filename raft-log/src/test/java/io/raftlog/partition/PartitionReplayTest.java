@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** This build applies a partition's log of every release as that release did. Never record a release's log again. */
 class PartitionReplayTest {
-    private static final String APPLIED_CLASSES = "io\\.raftlog\\.partition\\.(?!v1\\.).*";
+    private static final String APPLIED_CLASSES = "io\\.raftlog\\.(partition\\.(?!v1\\.)|log\\.remote\\.).*";
 
     private static final String EXCUSED = """
             PartitionCheckpoint.<init>  4  a damaged checkpoint
@@ -20,17 +20,7 @@ class PartitionReplayTest {
             ProducerTable$Cursor.next   4  a damaged checkpoint
             PartitionState.producers    1  only a leader has a speculative state
             Ranges.overlapping          1  only a leader asks for an empty range
-            PackedRanges.haveSameCounts 1  a container without rules; see PackedRangesProperties
-            PackedRanges.store          2  a container without rules
-            PackedRanges.within         2  a container without rules
-            PartitionCheckpointCodec.decode  1  level 2
-            PartitionCheckpointCodec.encode  2  level 2
-            PartitionLogCommandCodec.decode  4  level 2
-            PartitionQueues.evolve      2  level 2
-            PartitionQueues.isLevel1    1  level 2
-            QueueState.advanceLogStart  1  level 2
-            QueueState.evolve           1  level 2
-            QueueState.toProto          1  level 2
+            PackedRanges.within         2  a container without rules; see PackedRangesProperties
             """;
 
     @BeforeAll

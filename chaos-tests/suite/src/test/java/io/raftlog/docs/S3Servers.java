@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /** The commands that run real S3 servers, which check signatures. */
-final class S3Servers {
-    static final String BUCKET = "archive";
+public final class S3Servers {
+    public static final String BUCKET = "archive";
     static final String ACCESS_KEY = "backups";
     static final String SECRET_KEY = "a-secret-of-the-bucket";
 
@@ -21,13 +21,13 @@ final class S3Servers {
     private S3Servers() {}
 
     /** The variables of a client. */
-    static Map<String, String> environment(String endpoint) {
+    public static Map<String, String> environment(String endpoint) {
         return Map.of(
                 "AWS_ENDPOINT_URL", endpoint, "AWS_ACCESS_KEY_ID", ACCESS_KEY, "AWS_SECRET_ACCESS_KEY", SECRET_KEY);
     }
 
     /** S3Proxy, with {@link #BUCKET} as a directory of that name in {@code folder/s3}. */
-    static String s3proxy(Path folder, String host, int port) throws IOException {
+    public static String s3proxy(Path folder, String host, int port) throws IOException {
         Files.createDirectories(folder.resolve("s3").resolve(BUCKET));
         Path settings = Files.writeString(folder.resolve("s3proxy.properties"), """
                 s3proxy.endpoint=http://%s:%d

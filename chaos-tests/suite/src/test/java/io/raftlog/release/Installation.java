@@ -1,11 +1,16 @@
 package io.raftlog.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftlog.common.OwnerOnly;
+import io.raftlog.docs.S3Servers;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tls.ClusterAuthority;
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -29,6 +34,7 @@ final class Installation implements AutoCloseable {
     private final String launcher;
     private final Path folder;
     private final List<Process> started = new ArrayList<>();
+    private final Map<String, String> variables = new HashMap<>();
 
     /** @param launcher the shell command that runs raftlog */
     Installation(String launcher, Path folder) {
@@ -57,14 +63,14 @@ final class Installation implements AutoCloseable {
      * Starts a node, and does not wait for it. Its data and logs are in the directory {@code name}. The GC log has the CPU time of each
      * pause, which tells a long collection from CPU starvation.
      */
-    Process startNode(String name, Map<String, String> settings) throws IOException {
+    Process startNode(String name, Map<String, String> settings, String... moreJavaOptions) throws IOException {
         Path config = Files.createDirectories(folder.resolve(name)).resolve("node.properties");
         List<String> lines = new ArrayList<>(List.of("data.dir=" + config.resolveSibling("data")));
         settings.forEach((key, value) -> lines.add(key + "=" + value));
         Files.write(config, lines);
         // In a virtual machine, the page faults of an untouched heap can double the CPU time of the first collections.
         String javaOptions = HEAP + " -XX:+AlwaysPreTouch -Xlog:gc,gc+cpu:file=" + name + "/gc.log:utctime";
-        return start(name, "server start --config " + config, javaOptions);
+        return start(name, "server start --config " + config, javaOptions + " " + String.join(" ", moreJavaOptions));
     }
 
     /** Starts a command. Its output goes to {@code name.txt}. */
@@ -79,9 +85,25 @@ final class Installation implements AutoCloseable {
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(output(name).toFile()));
         builder.environment().keySet().removeIf(variable -> variable.startsWith("RAFTLOG_"));
         builder.environment().put("RAFTLOG_JAVA_OPTS", javaOptions);
+        builder.environment().putAll(variables);
         Process process = builder.start();
         started.add(process);
         return process;
+    }
+
+    /** Starts an S3 server with its buckets in the directory {@code s3}. Commands that start later use it. */
+    void startS3() throws IOException {
+        int port = TestPorts.next();
+        started.add(new ProcessBuilder("sh", "-c", S3Servers.s3proxy(folder, "127.0.0.1", port))
+                .redirectErrorStream(true)
+                .redirectOutput(output("s3proxy").toFile())
+                .start());
+        variables.putAll(S3Servers.environment("http://127.0.0.1:" + port));
+        URL server = URI.create("http://127.0.0.1:" + port).toURL();
+        await().atMost(TIMEOUT_MINUTES, TimeUnit.MINUTES)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> ((HttpURLConnection) server.openConnection()).getResponseCode()
+                        == HttpURLConnection.HTTP_FORBIDDEN);
     }
 
     Path output(String name) {

@@ -3,22 +3,24 @@ package io.raftlog.release;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.docs.S3Servers;
 import io.raftlog.docs.Shell;
 import io.raftlog.fault.system.SystemTool;
 import io.raftlog.replay.RecordedLog;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.Version;
+import io.raftlog.verify.nodelog.NodeLogFiles;
 import java.io.IOException;
-import java.net.URI;
-import java.net.URL;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,21 +34,27 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * This build must open the data of every released version. Each has a directory in {@link #RELEASES}, which {@code
  * tools/release/freeze} has written, and which never changes after the release.
- *
- * <p>All replicas are on one node, because a node would copy what it cannot read from the others.
  */
 @Slow("node processes")
 class ReleasedDataTest {
     private static final Path RELEASES = Path.of("src/test/released").toAbsolutePath();
 
+    /** This release has recorded one node, and had no buckets. */
+    private static final String FIRST_RELEASE = "0.9.0";
+
+    private static final String BACKUP_BUCKET = "s3://" + S3Servers.BUCKET + "/backups";
+
+    /** A node copies what it cannot read from the others, so clients would not notice. Its log tells. */
+    private static final Pattern UNREADABLE = Pattern.compile("(?i)quarantin|damaged|corrupt|repaired|rebuil|seed");
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
-    private final Map<String, String> settings = Installation.listeners();
     private Installation raftlog;
+    private ServerSocket ports;
 
     @BeforeAll
-    static void writeThisVersionIfAsked(@TempDir Path folder) throws Exception {
+    static void writeThisVersionIfAsked(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path folder) throws Exception {
         if (RecordedLog.directoryToRecord().isPresent()) {
             var writer = new ReleasedDataTest();
             writer.folder = folder;
@@ -60,29 +68,15 @@ class ReleasedDataTest {
     }
 
     @BeforeEach
-    void install() throws IOException {
+    void install() {
+        ports = ReleasedCluster.lockPorts();
         raftlog = new Installation(Shell.built(), folder);
-        // The keys are new in each run, because those of a release would expire.
-        settings.put("security.file", raftlog.createKeys().toString());
-        settings.put(
-                "security.admin.password.file",
-                Files.writeString(folder.resolve("password"), ReleasedState.ADMIN_PASSWORD)
-                        .toString());
-        // A data directory keeps its founders, even if the node's address changes.
-        settings.putAll(Map.of(
-                "cluster.id",
-                "released",
-                "node.id",
-                "1",
-                "cluster.nodes",
-                "1@127.0.0.1:9501",
-                "default.replication.factor",
-                "1"));
     }
 
     @AfterEach
-    void stop() {
+    void stop() throws IOException {
         raftlog.close();
+        ports.close();
     }
 
     static List<String> versions() throws IOException {
@@ -91,6 +85,14 @@ class ReleasedDataTest {
                     .sorted()
                     .toList();
         }
+    }
+
+    static Stream<String> versionsWithBuckets() throws IOException {
+        return versions().stream().filter(version -> !version.equals(FIRST_RELEASE));
+    }
+
+    private ReleasedCluster clusterOf(String version) throws IOException {
+        return new ReleasedCluster(raftlog, folder, version.equals(FIRST_RELEASE) ? 1 : 3);
     }
 
     @Test
@@ -112,46 +114,86 @@ class ReleasedDataTest {
     /** The state is in checkpoints and saved Raft logs. */
     @ParameterizedTest
     @MethodSource("versions")
-    void theDirectoryOfAStoppedNodeOpens(String version) throws Exception {
+    void theDirectoriesOfStoppedNodesOpen(String version) throws Exception {
         assertOpens(version, "stopped");
     }
 
     /** The state is in the journals. */
     @ParameterizedTest
     @MethodSource("versions")
-    void theDirectoryOfAKilledNodeOpens(String version) throws Exception {
+    void theDirectoriesOfKilledNodesOpen(String version) throws Exception {
         assertOpens(version, "killed");
     }
 
     private void assertOpens(String version, String how) throws Exception {
-        unpack(version, how, Files.createDirectory(folder.resolve("node")));
-        startNode();
-        try (var state = new ReleasedState(settings, folder.resolve("ca.pem"))) {
+        unpack(version, how, version.equals(FIRST_RELEASE) ? folder.resolve("node1") : folder);
+        ReleasedCluster cluster = clusterOf(version);
+        cluster.start();
+        try (ReleasedState state = cluster.connect()) {
             assertThat(state.describeOperations())
                     .containsAll(Files.readAllLines(RELEASES.resolve(version).resolve("operations.txt")));
         }
         // The command fails, because no mirror runs. It still prints the last report.
-        raftlog.start("status", "mirror status" + bootstrap()).waitFor(2, TimeUnit.MINUTES);
+        raftlog.start("status", "mirror status" + cluster.login()).waitFor(2, TimeUnit.MINUTES);
         assertThat(raftlog.output("status")).content().containsPattern("copied .* 0 .* source/");
-        assertContinues(expected(version), List.of("job-3"));
+        assertContinues(cluster, expected(version), List.of("job-3"));
     }
 
-    /** A backup has the oldest unfinished record of a queue, but neither its dead records nor the finished ones after it. Each topic gets the defaults as its own settings. */
     @ParameterizedTest
     @MethodSource("versions")
-    void theBackupRestores(String version) throws Exception {
+    void theBackupInAFolderRestores(String version) throws Exception {
         unpack(version, "backup", folder);
-        startNode();
-        raftlog.run("restore backup --apply" + bootstrap());
-        assertContinues(
-                expected(version).stream()
-                        .filter(line -> !line.matches("(dead|unfinished|defaults|config copied mirror.source)\\b.*"))
-                        .toList(),
-                List.of("job-3", "job-4", "job-5"));
+        assertRestores(version, "backup");
     }
 
-    private void assertContinues(List<String> expected, List<String> jobs) throws Exception {
-        try (var state = new ReleasedState(settings, folder.resolve("ca.pem"))) {
+    @ParameterizedTest
+    @MethodSource("versionsWithBuckets")
+    void theBackupInABucketRestores(String version) throws Exception {
+        unpack(version, "backup-s3", folder);
+        raftlog.startS3();
+        assertRestores(version, BACKUP_BUCKET);
+    }
+
+    /**
+     * Each topic gets the defaults as its own settings. A backup of 0.9.0 has the oldest unfinished record of a queue, but neither its
+     * dead records nor the finished ones after it.
+     */
+    private void assertRestores(String version, String backup) throws Exception {
+        ReleasedCluster cluster = clusterOf(version);
+        cluster.start();
+        raftlog.run("restore " + backup + " --apply" + cluster.login());
+        boolean hasJobs = !version.equals(FIRST_RELEASE);
+        String omitted = "(defaults|config \\w+ mirror" + (hasJobs ? "" : "|dead|unfinished") + ")\\b.*";
+        assertContinues(
+                cluster,
+                expected(version).stream()
+                        .filter(line -> !line.matches(omitted))
+                        .toList(),
+                hasJobs ? List.of("job-3") : List.of("job-3", "job-4", "job-5"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("versionsWithBuckets")
+    void aTieredTopicIsRestoredFromItsBucketAlone(String version) throws Exception {
+        unpack(version, "killed", folder.resolve("lost"));
+        ReleasedCluster cluster = clusterOf(version);
+        cluster.start();
+
+        raftlog.run("restore --tiered lost/bucket -t history --apply" + cluster.login());
+
+        List<String> found = new ArrayList<>();
+        try (ReleasedState state = cluster.connect()) {
+            state.describeRecords("history", found);
+        }
+        assertThat(records(found))
+                .isNotEmpty()
+                .containsExactlyInAnyOrderElementsOf(records(expected(version)).stream()
+                        .filter(line -> line.startsWith("record history-0 "))
+                        .toList());
+    }
+
+    private void assertContinues(ReleasedCluster cluster, List<String> expected, List<String> jobs) throws Exception {
+        try (ReleasedState state = cluster.connect()) {
             List<String> found = state.describe();
             assertThat(found).containsAll(expected);
             assertThat(records(found)).isEqualTo(records(expected));
@@ -164,7 +206,14 @@ class ReleasedDataTest {
                             .hasSize(2)
                             .allMatch(line -> line.contains("later")));
         }
-        assertThat(Files.readString(folder.resolve("node/logs/node.log"))).doesNotContain(" ERROR ");
+        for (String node : cluster.directories()) {
+            NodeLogFiles.read(
+                    folder.resolve(node).resolve("logs"),
+                    record -> assertThat(record.level().equals("ERROR")
+                                    || UNREADABLE.matcher(record.message()).find())
+                            .as("%s has logged: %s", node, record.firstLine())
+                            .isFalse());
+        }
     }
 
     private static List<String> records(List<String> lines) {
@@ -176,29 +225,36 @@ class ReleasedDataTest {
     }
 
     private void write(Path release) throws Exception {
-        settings.put("group.max.offsets", "" + ReleasedState.MAX_OFFSETS);
-        Process node = startNode();
-        try (var state = new ReleasedState(settings, folder.resolve("ca.pem"))) {
+        ReleasedCluster cluster = clusterOf(Version.current());
+        cluster.set("group.max.offsets", "" + ReleasedState.MAX_OFFSETS);
+        cluster.start();
+        raftlog.startS3();
+        try (ReleasedState state = cluster.connect()) {
             state.create(folder.resolve("streams"));
-            mirrorATopic();
+            mirrorTwoTopics(cluster, state);
             Files.write(release.resolve("state.txt"), state.describe());
-            raftlog.run("backup --to backup" + bootstrap());
-            Map<String, String> second = new HashMap<>(settings);
-            second.putAll(Installation.listeners());
-            second.putAll(Map.of("node.id", "2", "cluster.nodes", "1@" + settings.get("raft.listen")));
-            raftlog.startNode("second", second);
+            raftlog.run("backup --to backup" + cluster.login());
+            raftlog.run("backup --to " + BACKUP_BUCKET + cluster.login());
+            state.pauseMoves();
+            cluster.join();
             state.queueMove();
             Files.write(release.resolve("operations.txt"), state.describeOperations());
             state.openTransaction();
-            node.destroyForcibly().waitFor();
+            cluster.kill();
         }
-        pack(folder, "backup", release.resolve("backup.tar.gz"));
-        pack(folder.resolve("node"), "data", release.resolve("killed.tar.gz"));
-        Installation.stop(startNode());
-        pack(folder.resolve("node"), "data", release.resolve("stopped.tar.gz"));
+        List<String> data = Stream.concat(
+                        cluster.directories().stream().map(node -> node + "/data"), Stream.of("bucket"))
+                .toList();
+        pack(List.of("backup"), release.resolve("backup.tar.gz"));
+        pack(List.of("s3"), release.resolve("backup-s3.tar.gz"));
+        pack(data, release.resolve("killed.tar.gz"));
+        cluster.start();
+        cluster.stop();
+        pack(data, release.resolve("stopped.tar.gz"));
     }
 
-    private void mirrorATopic() throws Exception {
+    /** One of the topics is promoted and written to, and then adopted again. That cuts its tail off. */
+    private void mirrorTwoTopics(ReleasedCluster cluster, ReleasedState state) throws Exception {
         Map<String, String> source = Installation.listeners();
         source.putAll(Map.of(
                 "cluster.id",
@@ -213,48 +269,35 @@ class ReleasedDataTest {
         raftlog.run("cluster health --wait 120s -b " + source.get("listen"));
         String address = Objects.requireNonNull(source.get("kafka.listen"));
         ReleasedState.writeMirrorSource(address);
-        Process mirror = raftlog.start("mirror", "mirror --apply --from " + address + bootstrap());
+        mirrorUntilInSync("mirror", "--from " + address + cluster.login());
+        raftlog.run("mirror promote --force --topic adopted --apply" + cluster.login());
+        state.writeTailToCut();
+        mirrorUntilInSync("adopt", "--adopt --from " + address + cluster.login());
+        assertThat(raftlog.output("adopt")).content().contains("CUT FROM");
+    }
+
+    private void mirrorUntilInSync(String name, String arguments) throws Exception {
+        Process mirror = raftlog.start(name, "mirror --apply " + arguments);
         await().atMost(Duration.ofMinutes(2))
-                .untilAsserted(
-                        () -> assertThat(raftlog.output("mirror")).content().contains("in sync"));
+                .untilAsserted(() -> assertThat(raftlog.output(name)).content().contains("in sync"));
         Installation.stop(mirror);
     }
 
-    private Process startNode() throws Exception {
-        Process node = raftlog.startNode("node", settings);
-        // The command cluster health would report the founder's address, which is unreachable.
-        URL ready = URI.create("http://" + settings.get("http.listen") + "/health/ready")
-                .toURL();
-        await().atMost(Duration.ofMinutes(2))
-                .ignoreExceptionsInstanceOf(IOException.class)
-                .untilAsserted(() -> ready.openStream().close());
-        return node;
-    }
-
-    private String bootstrap() {
-        return " --security-file cluster.pem -b " + settings.get("listen");
-    }
-
     /** Leaves out the files that a node creates again at each start, and that have no state. */
-    private static void pack(Path parent, String name, Path archive) {
-        SystemTool.run(
-                "tar",
-                "--exclude=ballast",
-                "--exclude=native",
-                "-czf",
-                archive.toString(),
-                "-C",
-                parent.toString(),
-                name);
+    private void pack(List<String> names, Path archive) {
+        List<String> command = new ArrayList<>(List.of("tar", "--exclude=ballast", "--exclude=native"));
+        command.addAll(List.of("-czf", archive.toString(), "-C", folder.toString()));
+        command.addAll(names);
+        SystemTool.run(command);
     }
 
-    private static void unpack(String version, String name, Path parent) {
+    private static void unpack(String version, String name, Path parent) throws IOException {
         SystemTool.run(
                 "tar",
                 "--no-same-owner",
                 "-xzf",
                 RELEASES.resolve(version).resolve(name + ".tar.gz").toString(),
                 "-C",
-                parent.toString());
+                Files.createDirectories(parent).toString());
     }
 }

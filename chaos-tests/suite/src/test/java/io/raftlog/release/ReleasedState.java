@@ -5,10 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.Credentials;
+import io.raftlog.client.HandlerOptions;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
+import io.raftlog.client.Subscription;
 import io.raftlog.client.Tls;
 import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.PlacementDescription;
@@ -24,6 +27,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -31,6 +35,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
@@ -63,7 +68,7 @@ import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.StreamsConfig;
 
 /**
- * Gives a node every kind of state, and describes what clients see of it. The descriptions of released versions are checked in, so
+ * Gives a cluster of three nodes every kind of state, and describes what clients see of it. The descriptions of released versions are checked in, so
  * never change the format of a line. New kinds of lines may be added.
  *
  * <p>Confined to one thread.
@@ -77,6 +82,7 @@ final class ReleasedState implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
     private static final TopicPartition JOBS = new TopicPartition("jobs", 0);
+    private static final TopicPartition HISTORY = new TopicPartition("history", 0);
 
     private static final List<String> IDLE_GROUPS = List.of("idle-1", "idle-2", "idle-3", "idle-4", "idle-5");
 
@@ -120,10 +126,12 @@ final class ReleasedState implements AutoCloseable {
         createQueue();
         createAccess();
         createTransactions();
+        createTieredTopic();
+        createDelayedJob();
     }
 
     private void createTopic(String name, int partitions, Map<String, String> configs) throws Exception {
-        admin.createTopics(List.of(new NewTopic(name, partitions, (short) 1).configs(configs)))
+        admin.createTopics(List.of(new NewTopic(name, partitions, (short) 3).configs(configs)))
                 .all()
                 .get();
     }
@@ -251,27 +259,92 @@ final class ReleasedState implements AutoCloseable {
                                 .anyMatch(committed -> committed.offset() == 5));
     }
 
-    /** Moves a partition to node 2, once that has joined. The move stays queued, so node 1 keeps all data. */
+    /** Keeps the replicas where they are, also when a node joins. */
+    void pauseMoves() {
+        sdk.admin().placement().setMovesPaused(true).join();
+    }
+
+    /** Moves a replica to node 4, once that has joined. The move stays queued, so the founders keep all data. */
     void queueMove() {
         Placement placement = sdk.admin().placement();
-        placement.setMovesPaused(true).join();
-        await().atMost(TIMEOUT).until(() -> placement.describe().join().nodes().size() == 2);
+        await().atMost(TIMEOUT).until(() -> placement.describe().join().nodes().size() == 4);
         placement
                 .move(
-                        List.of(new ReplicaTarget(new io.raftlog.model.TopicPartition("orders", 1), List.of(2))),
+                        List.of(new ReplicaTarget(new io.raftlog.model.TopicPartition("orders", 1), List.of(1, 2, 4))),
                         ChangeMode.APPLY)
                 .join();
     }
 
-    /** Writes the topic that a mirror copies from another cluster. */
+    /** Writes the topics that a mirror copies from another cluster. */
     static void writeMirrorSource(String kafkaAddress) throws Exception {
         Map<String, Object> settings = Map.of("bootstrap.servers", kafkaAddress);
         try (Admin source = Admin.create(settings);
                 var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
-            source.createTopics(List.of(new NewTopic("copied", 1, (short) 1)))
-                    .all()
-                    .get();
-            producer.send(new ProducerRecord<>("copied", "from the source")).get();
+            for (String topic : List.of("copied", "adopted")) {
+                source.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(Map.of("retention.ms", "-1"))))
+                        .all()
+                        .get();
+                producer.send(new ProducerRecord<>(topic, "from the source")).get();
+            }
+        }
+    }
+
+    /** Writes a record that the mirror's source lacks. */
+    void writeTailToCut() throws Exception {
+        try (var producer = producer(Map.of())) {
+            producer.send(new ProducerRecord<>("adopted", "only here")).get();
+        }
+    }
+
+    /** Only the bucket has the oldest records, and the aborted transaction among them. The large values close segments. */
+    private void createTieredTopic() throws Exception {
+        createTopic(
+                HISTORY.topic(),
+                1,
+                Map.of("remote.storage.enable", "true", "segment.bytes", "1048576", "local.retention.bytes", "0"));
+        try (var producer = producer(Map.of("transactional.id", "historian"))) {
+            producer.initTransactions();
+            for (int i = 0; i < 8; i++) {
+                producer.beginTransaction();
+                producer.send(new ProducerRecord<>(
+                                HISTORY.topic(), "key-" + i, Integer.toString(i).repeat(300_000)))
+                        .get();
+                if (i == 1) {
+                    producer.abortTransaction();
+                } else {
+                    producer.commitTransaction();
+                }
+            }
+        }
+        // A segment has three transactions, each with a record and a marker. The last segment also stays local.
+        await().atMost(TIMEOUT)
+                .until(() -> offsetOfHistory(OffsetSpec.earliestLocal()) == 12
+                        && offsetOfHistory(OffsetSpec.latestTiered()) == 15);
+    }
+
+    private long offsetOfHistory(OffsetSpec spec) throws Exception {
+        return admin.listOffsets(Map.of(HISTORY, spec))
+                .partitionResult(HISTORY)
+                .get()
+                .offset();
+    }
+
+    /** Of the queue's six jobs, the third waits for its retry. No delay lasts for years, so a description only counts it as unfinished. */
+    private void createDelayedJob() {
+        var finished = new AtomicInteger();
+        Subscription worker = sdk.consumer(Serdes.string(), Serdes.string())
+                .queue("reminders")
+                .topics(JOBS.topic())
+                .handle(
+                        job -> {
+                            if (job.offset() == 2) {
+                                throw new IllegalStateException("not yet");
+                            }
+                            finished.incrementAndGet();
+                        },
+                        HandlerOptions.defaults().withRetryDelays(Duration.ofDays(365)));
+        try (worker) {
+            await().atMost(TIMEOUT).until(() -> finished.get() == 5);
         }
     }
 
@@ -360,6 +433,8 @@ final class ReleasedState implements AutoCloseable {
         List<String> lines = new ArrayList<>();
         lines.add("defaults " + new TreeMap<>(sdk.admin().topicDefaults().join()));
         Set<String> topics = new TreeSet<>(admin.listTopics().names().get());
+        // Compaction changes this topic as time passes.
+        topics.remove("__raftlog_mirror");
         lines.add("topics " + topics);
         for (String topic : topics) {
             describeConfigs(new ConfigResource(ConfigResource.Type.TOPIC, topic), lines);
@@ -387,6 +462,11 @@ final class ReleasedState implements AutoCloseable {
                 .deadRecords("workers", new io.raftlog.model.TopicPartition(JOBS.topic(), 0))
                 .join()
                 .forEach(dead -> lines.add("dead workers " + dead.firstOffset()));
+        for (GroupLagListing group : sdk.admin().listGroupLags().join()) {
+            group.queue()
+                    .ifPresent(jobs -> lines.add("jobs %s unfinished=%d dead=%d"
+                            .formatted(group.groupId(), jobs.waiting() + jobs.delayed(), jobs.dead())));
+        }
         admin.describeUserScramCredentials()
                 .all()
                 .get()
@@ -415,6 +495,13 @@ final class ReleasedState implements AutoCloseable {
         List<String> lines = new ArrayList<>();
         PlacementDescription placement = sdk.admin().placement().describe().join();
         lines.add("moves paused " + placement.movesPaused());
+        sdk.admin().describeCluster().join().nodes().stream()
+                .filter(node -> node.nodeId() == 1)
+                .forEach(
+                        node -> lines.add("level " + node.status().orElseThrow().clusterLevel()));
+        if (admin.listTopics().names().get().contains(HISTORY.topic())) {
+            lines.add("last tiered " + HISTORY + " " + offsetOfHistory(OffsetSpec.latestTiered()));
+        }
         placement.nodes().forEach(node -> lines.add("node " + node.nodeId()));
         placement
                 .moves()
@@ -443,7 +530,7 @@ final class ReleasedState implements AutoCloseable {
                 .forEach(entry -> lines.add("config " + resource.name() + " " + entry.name() + "=" + entry.value()));
     }
 
-    private void describeRecords(String topic, List<String> lines) {
+    void describeRecords(String topic, List<String> lines) {
         try (var consumer = consumer(Map.of("isolation.level", "read_committed"))) {
             List<TopicPartition> partitions = consumer.partitionsFor(topic).stream()
                     .map(info -> new TopicPartition(topic, info.partition()))
