@@ -1,6 +1,7 @@
 package io.raftlog.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftlog.client.HandlerOptions;
 import io.raftlog.client.ProcessOptions;
@@ -8,6 +9,7 @@ import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.Subscription;
+import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.Reader;
@@ -21,6 +23,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.serialization.Serdes.StringSerde;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
@@ -28,7 +32,7 @@ import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThr
 import org.jspecify.annotations.Nullable;
 
 /**
- * The application of {@link DrillTest}. A shop writes {@code orders}. For each, Kafka Streams writes one record to {@code invoices} and the
+ * The application of {@link DrillTest}, and of the upgrade in {@link OperationsTest}. A shop writes {@code orders}. For each, Kafka Streams writes one record to {@code invoices} and the
  * SDK one to {@code receipts}, both exactly once, and a worker of the queue {@code shipping} runs a job. Each part has its own login.
  *
  * <p>The shop closes at the end of standard input. A failure of any other part ends the program.
@@ -39,6 +43,26 @@ final class DrillApplication {
 
     static final String REPAIRED = "repaired";
 
+    /** An order with this prefix has a job that runs until a file with the order's name exists in the program's directory. */
+    static final String LONG = "long-";
+
+    /** Creates the topics and the logins, in the working directory. */
+    static final String SETUP = """
+            for topic in orders invoices receipts archive; do raftlog topic create $topic --partitions 2; done
+            user() {
+                name=$1 client=$2 file=$3; shift 3
+                echo a-password-of-$name >password
+                raftlog user create $name --password-from password "$@"
+                raftlog user config $name --password-from password --for $client --to $file
+            }
+            user shop raftlog shop.profile --writes orders,archive
+            user billing java billing.properties --streams billing --reads orders --writes invoices
+            user backoffice raftlog backoffice.profile --reads orders --writes receipts --group receipts --group shipping
+            user auditor raftlog auditor.profile --reads orders,invoices,receipts
+            """;
+
+    private static final String SDK = "sdk ";
+    private static final String BEGUN = "begun ";
     private static final String ACKNOWLEDGED = "acknowledged ";
     private static final String SHIPPED = "shipped ";
     private static final String CLOSED = "closed";
@@ -56,6 +80,16 @@ final class DrillApplication {
         /** The orders whose jobs have succeeded, once for each run of the job. */
         List<String> shipped() throws IOException {
             return printed(SHIPPED);
+        }
+
+        /** The orders whose long jobs have begun, once for each run of the job. */
+        List<String> begun() throws IOException {
+            return printed(BEGUN);
+        }
+
+        /** The location from which the SDK was loaded. */
+        String sdk() throws IOException {
+            return printed(SDK).get(0);
         }
 
         private List<String> printed(String prefix) throws IOException {
@@ -100,8 +134,10 @@ final class DrillApplication {
      * @param name the prefix of the orders
      * @param host replaces the addresses in the logins
      * @param folder has the logins {@code shop.profile}, {@code backoffice.profile} and {@code billing.properties}
+     * @param sdk the jars of another version of the SDK, if any
      */
-    static Running start(NetworkHosts hosts, String machine, String name, String host, Path folder) throws IOException {
+    static Running start(NetworkHosts hosts, String machine, String name, String host, Path folder, Path... sdk)
+            throws IOException {
         String script = "cd %s; exec \"$JAVA_HOME/bin/java\" %s %s %s %s"
                 .formatted(
                         NetworkHosts.quote(folder.toString()),
@@ -113,14 +149,17 @@ final class DrillApplication {
         Path errors = folder.resolve(name + "-errors.txt");
         ProcessBuilder program =
                 hosts.command(machine, script).redirectOutput(output.toFile()).redirectError(errors.toFile());
-        program.environment().put("CLASSPATH", System.getProperty("java.class.path"));
+        String first = Stream.of(sdk).map(jar -> jar + File.pathSeparator).collect(Collectors.joining());
+        program.environment().put("CLASSPATH", first + System.getProperty("java.class.path"));
         return new Running(program.start(), output, errors);
     }
 
     public static void main(String[] arguments) throws Exception {
         Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> fail(failure));
         String host = arguments[1];
-        startBilling(host);
+        System.out.println(
+                SDK + RaftlogClient.class.getProtectionDomain().getCodeSource().getLocation());
+        startBilling(host, arguments[0]);
         startBackOffice(connect("backoffice.profile", host));
         runShop(connect("shop.profile", host), arguments[0]);
     }
@@ -132,7 +171,7 @@ final class DrillApplication {
         return RaftlogClient.connect(new Profile(settings).clientConfig());
     }
 
-    private static void startBilling(String host) throws IOException {
+    private static void startBilling(String host, String name) throws IOException {
         var settings = new Properties();
         try (Reader file = Files.newBufferedReader(Path.of("billing.properties"))) {
             settings.load(file);
@@ -141,7 +180,7 @@ final class DrillApplication {
         settings.put("application.id", "billing");
         settings.put("processing.guarantee", "exactly_once_v2");
         settings.put("commit.interval.ms", COMMIT_INTERVAL.toMillis());
-        settings.put("state.dir", "streams");
+        settings.put("state.dir", "streams-" + name);
         settings.put("default.key.serde", StringSerde.class);
         settings.put("default.value.serde", StringSerde.class);
         var topology = new StreamsBuilder();
@@ -171,6 +210,13 @@ final class DrillApplication {
     }
 
     private static void ship(@Nullable String order) throws IOException {
+        if (order != null && order.startsWith(LONG)) {
+            System.out.println(BEGUN + order);
+            await().pollInSameThread()
+                    .dontCatchUncaughtExceptions()
+                    .forever()
+                    .until(() -> Files.exists(Path.of(order)));
+        }
         if (POISON.equals(order) && !Files.exists(Path.of(REPAIRED))) {
             throw new IOException("no address");
         }

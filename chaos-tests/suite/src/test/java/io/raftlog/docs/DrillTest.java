@@ -54,21 +54,6 @@ class DrillTest {
             raftlog user config oncall --for raftlog --to oncall.profile
             """;
 
-    /** Only {@code east} gets these. The mirror copies the users with their passwords. */
-    private static final String APPLICATION_SETUP = """
-            for topic in orders invoices receipts archive; do raftlog topic create $topic --partitions 2; done
-            user() {
-                name=$1 client=$2 file=$3; shift 3
-                echo a-password-of-$name >password
-                raftlog user create $name --password-from password "$@"
-                raftlog user config $name --password-from password --for $client --to $file
-            }
-            user shop raftlog shop.profile --writes orders,archive
-            user billing java billing.properties --streams billing --reads orders --writes invoices
-            user backoffice raftlog backoffice.profile --reads orders --writes receipts --group receipts --group shipping
-            user auditor raftlog auditor.profile --reads orders,invoices,receipts
-            """;
-
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
@@ -159,7 +144,8 @@ class DrillTest {
 
         String mirrorUsers = inPage("(?ms)^```sh\n# on east, west\n(.*?)^```$");
         east.pod(1).exec("cd /tmp\n" + OWN_USERS.formatted("prometheus-of-east") + mirrorUsers);
-        east.pod(1).exec("cd /tmp\n" + APPLICATION_SETUP);
+        // The mirror copies these users with their passwords.
+        east.pod(1).exec("cd /tmp\n" + DrillApplication.SETUP);
         mirrorHost.run("raftlog cluster health --wait 2m\n" + OWN_USERS.formatted("prometheus-of-west") + mirrorUsers);
         for (String file : List.of("oncall.profile", "source.profile", "target.profile")) {
             distribute("east-" + file, east.pod(1).exec("cat /tmp/" + file));

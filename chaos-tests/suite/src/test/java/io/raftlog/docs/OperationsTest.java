@@ -47,6 +47,9 @@ class OperationsTest {
     /** The steps that install and start the cluster, and wait until it is healthy. */
     private static final int STEPS_BEFORE_CLIENTS = 3;
 
+    private static final List<String> FOUNDERS = List.of("rl1", "rl2", "rl3");
+    private static final String FIRST_SEGMENT = "0".repeat(20) + ".log";
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
@@ -89,31 +92,80 @@ class OperationsTest {
                 .containsOnlyOnce("hello");
     }
 
+    /**
+     * Each node is upgraded, one is rolled back and upgraded again, the level rises, and then the topics move to a bucket. Beside the usual
+     * clients runs an application with transactions and long jobs, whose SDK is that of the previous release.
+     */
     @Test
-    void thePreviousReleaseIsUpgradedAndRolledBackAsDocumented() throws Exception {
-        String page = Repository.read(UPGRADE_PAGE);
+    void thePreviousReleaseIsUpgradedUnderLoadAsDocumented() throws Exception {
         List<MatchResult> steps =
                 new ArrayList<>(steps(Repository.readAll(PAGES)).subList(0, STEPS_BEFORE_CLIENTS));
-        steps.addAll(steps(page));
-        hosts = new ArchiveHosts(network, ArchiveHosts.archiveOf(PreviousRelease.get(), folder), folder);
-        runWithClients(steps);
+        steps.addAll(steps(Repository.read(UPGRADE_PAGE)));
+        PreviousRelease previous = PreviousRelease.get();
+        hosts = new ArchiveHosts(network, ArchiveHosts.archiveOf(previous, folder), folder);
+        OperationsClients.Running clients = startWithClients(steps);
+        var load = new UpgradeLoad(network, hosts, folder);
+        load.startWithSdkOf(previous);
 
-        assertThat(page).containsIgnoringWhitespaces(hosts.run("rl1", "raftlog cluster upgrade"));
+        for (MatchResult step : steps.subList(STEPS_BEFORE_CLIENTS, steps.size())) {
+            // The nodes of 0.9.0 may run a job again when its leader changes.
+            load.withLongJobs(() -> run(step, steps));
+            clients.check(step.group());
+        }
+        load.startWithThisSdk();
+        assertThat(load.withLongJobs(this::giveTheNodesABucket)).doesNotHaveDuplicates();
+        for (String topic : List.of("orders", "invoices", "receipts", "load")) {
+            hosts.run(
+                    "rl1",
+                    "raftlog topic alter " + topic
+                            + " -c remote.storage.enable=true -c local.retention.ms=0 -c segment.ms=5000");
+        }
+        for (String machine : FOUNDERS) {
+            NetworkHosts.await(
+                    "the deletion of the first segments on " + machine,
+                    () -> hosts.run(
+                                    machine,
+                                    "find /var/lib/raftlog/partitions -name " + FIRST_SEGMENT
+                                            + " -size +0 -ignore_readdir_race")
+                            .isEmpty());
+        }
+
+        clients.check("tiering");
+        load.finish("/opt/raftlog-" + previous.version() + "/bin/raftlog");
+        hosts.run("rl1", "raftlog cluster health --wait 120s");
+    }
+
+    private void giveTheNodesABucket() throws IOException {
+        String endpoint = S3Servers.startOn(network, UpgradeLoad.MACHINE, folder);
+        for (String machine : FOUNDERS) {
+            hosts.run(machine, """
+                    printf '%%s\\n' remote.url=s3://%s/prod remote.endpoint=%s >>/etc/raftlog/node.properties
+                    printf '%%s\\n' AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s >>/etc/default/raftlog
+                    systemctl restart raftlog
+                    raftlog cluster health --wait 120s
+                    """.formatted(S3Servers.BUCKET, endpoint, S3Servers.ACCESS_KEY, S3Servers.SECRET_KEY));
+        }
     }
 
     private static List<MatchResult> steps(String page) {
         List<MatchResult> steps = STEP.matcher(page).results().toList();
-        assertThat(steps).as("blocks and comments").hasSize(page.split("(?m)^```sh$|^<!--", -1).length - 1);
+        // BucketBackupTest runs the blocks that need a bucket.
+        assertThat(steps).as("blocks and comments").hasSize(page.split("(?m)^```sh\n(?!.*s3://)|^<!--", -1).length - 1);
         return steps;
     }
 
-    private void runWithClients(List<MatchResult> steps) throws Exception {
+    private OperationsClients.Running startWithClients(List<MatchResult> steps) throws Exception {
         for (MatchResult step : steps.subList(0, STEPS_BEFORE_CLIENTS)) {
             run(step, steps);
         }
         hosts.run("rl1", OperationsClients.ALLOW);
         var clients = OperationsClients.start(network, "rl5", Loss.NONE, folder);
         clients.check("the start");
+        return clients;
+    }
+
+    private void runWithClients(List<MatchResult> steps) throws Exception {
+        OperationsClients.Running clients = startWithClients(steps);
         for (MatchResult step : steps.subList(STEPS_BEFORE_CLIENTS, steps.size())) {
             run(step, steps);
             // Check only after code blocks. After an event such as a lost machine, the cluster may be unavailable
@@ -151,6 +203,13 @@ class OperationsTest {
             case "run the new version" -> assertRuns(machine, Version.current());
             case "runs the old version" ->
                 assertRuns(machine, PreviousRelease.get().version());
+            case "prints this" ->
+                assertThat(Repository.read(UPGRADE_PAGE))
+                        .containsIgnoringWhitespaces(hosts.run(machine, "raftlog cluster upgrade"));
+            case "is upgraded again" -> {
+                hosts.run(machine, steps.get(STEPS_BEFORE_CLIENTS + 1).group(2));
+                assertRuns(machine, Version.current());
+            }
             case "is a new cluster" -> {
                 hosts.replace(machine);
                 hosts.run(machine, steps.get(0).group(2));
