@@ -138,6 +138,7 @@ class JoiningVoterTest {
         assertThat(host(staying.get(0)).submit(GROUP, staying, ByteBuffer.allocate(3), DEADLINE))
                 .succeedsWithin(DEADLINE);
         for (RaftMember member : both) {
+            assertThat(host(member).status(GROUP).isPresent()).isEqualTo(staying.contains(member));
             host(member).removeGroup(GROUP);
         }
     }

@@ -55,7 +55,6 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
-import org.apache.ratis.statemachine.StateMachine;
 
 /**
  * The Raft server of this node, with its replicas of many Raft groups.
@@ -343,9 +342,13 @@ public final class RaftHost implements AutoCloseable {
     /** Returns the group's status, or empty if the group is not open on this node. */
     public Optional<RaftGroupStatus> status(UUID groupId) {
         try {
-            StateMachine machine =
-                    server.getDivision(RaftGroupId.valueOf(groupId)).getStateMachine();
-            return Optional.of(((RatisStateMachine) machine).group().status());
+            RaftServer.Division division = server.getDivision(RaftGroupId.valueOf(groupId));
+            // A leader that has closed itself after its removal keeps its role.
+            return division.getInfo().isAlive()
+                    ? Optional.of(((RatisStateMachine) division.getStateMachine())
+                            .group()
+                            .status())
+                    : Optional.empty();
         } catch (IOException | IllegalStateException notOpen) {
             return Optional.empty();
         }
