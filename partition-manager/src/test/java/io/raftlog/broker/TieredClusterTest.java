@@ -60,6 +60,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real nodes with a directory as their bucket. */
 @Slow("waits for uploads and deletions on real nodes")
@@ -239,8 +241,9 @@ class TieredClusterTest {
         assertThat(readAll()).isEqualTo(acknowledged);
     }
 
-    @Test
-    void aBatchIsNotGivenUpWhileTheBucketCannotBeAsked() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBatchIsNotGivenUpWhileTheBucketCannotBeAsked(boolean sinceTheStart) throws Exception {
         start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));
         produce();
         eventually().until(() -> uploadedEnd() == 1);
@@ -248,10 +251,16 @@ class TieredClusterTest {
         nodes.stop(1);
         Path saved = Files.move(object, folder.resolve("saved"));
         nodes.files(1).flipBit(NodeFiles.groupOf(orders));
-        nodes.startNode(1);
-        awaitNotice(1, "raftlog partition skip");
+        if (!sinceTheStart) {
+            nodes.startNode(1);
+            awaitNotice(1, "raftlog partition skip");
+        }
         Path away = Files.move(bucket(), folder.resolve("away"));
         Files.move(saved, away.resolve(bucket().relativize(object)));
+        if (sinceTheStart) {
+            nodes.startNode(1);
+            awaitNotice(1, "its repair has failed");
+        }
 
         var skip = SkipLostRecordsRequest.newBuilder().setPartition(orders).setToOffset(1);
         assertThat(nodes.client(1)

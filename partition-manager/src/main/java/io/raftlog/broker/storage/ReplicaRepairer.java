@@ -222,9 +222,12 @@ final class ReplicaRepairer {
             return false;
         }
         Optional<DamageReport> report = reportOf(replica);
-        RangeSet<Long> lost = report.map(
-                        found -> found.missing().subRangeSet(skip.request().offsets()))
-                .orElse(ImmutableRangeSet.of());
+        Optional<String> failure = report.flatMap(DamageReport::failure);
+        // An attempt that has failed does not tell which of the damaged batches are missing.
+        RangeSet<Long> missing = failure.isPresent()
+                ? replica.repair().inspection().damagedOffsets()
+                : report.map(DamageReport::missing).orElse(ImmutableRangeSet.of());
+        RangeSet<Long> lost = missing.subRangeSet(skip.request().offsets());
         List<Integer> unanswered = report.map(DamageReport::unanswered).orElse(List.of());
         if (!lost.isEmpty() && !unanswered.isEmpty() && !skip.request().force()) {
             return refuse(
@@ -234,9 +237,7 @@ final class ReplicaRepairer {
                             + " of " + nameOf(replica),
                     "start the missing nodes. If their disks are lost, add --force");
         }
-        Optional<String> failure = report.flatMap(DamageReport::failure);
         if (!lost.isEmpty() && failure.isPresent() && !skip.request().force()) {
-            // The missing offsets are those of an earlier attempt. A copy may have turned up since.
             return refuse(
                     skip,
                     ErrorCode.STORAGE_FAILED,
