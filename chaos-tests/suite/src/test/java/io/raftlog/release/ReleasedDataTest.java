@@ -132,6 +132,7 @@ class ReleasedDataTest {
         try (ReleasedState state = cluster.connect()) {
             assertThat(state.describeOperations())
                     .containsAll(Files.readAllLines(RELEASES.resolve(version).resolve("operations.txt")));
+            assertThat(state.mirrorReports()).isNotEmpty().allMatch(report -> report.copied() == 1);
         }
         // The command fails, because no mirror runs. It still prints the last report.
         raftlog.start("status", "mirror status" + cluster.login()).waitFor(2, TimeUnit.MINUTES);

@@ -16,10 +16,13 @@ import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.client.admin.Placement;
 import io.raftlog.client.admin.PlacementDescription;
 import io.raftlog.client.admin.ReplicaTarget;
+import io.raftlog.model.MirrorReport;
+import io.raftlog.tools.admin.topic.MirrorStatus;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -520,6 +523,10 @@ final class ReleasedState implements AutoCloseable {
                 .flatMap(group -> group.subtopologies().stream())
                 .forEach(subtopology -> lines.add("topology streams " + subtopology.sourceTopics()));
         return lines;
+    }
+
+    Collection<MirrorReport> mirrorReports() {
+        return MirrorStatus.reports(sdk.admin()).join().values();
     }
 
     private void describeConfigs(ConfigResource resource, List<String> lines) throws Exception {

@@ -56,6 +56,12 @@ class SoakTest {
      */
     private static final String IN_OWN_SESSION = "setpriv --pdeathsig KILL setsid ";
 
+    /** Downloads are cached behind soft references, which a histogram would count as live for minutes. */
+    private static final String WITHOUT_CACHES = "-XX:SoftRefLRUPolicyMSPerMB=0";
+
+    /** The load creates a tiered topic every 80 s, and deletes it after two minutes. Its objects follow after the delay. */
+    private static final int MAX_TOPICS_IN_BUCKET = 8;
+
     /** A restart would hide growth, so it comes long before the samples that are compared. */
     private static final int SAMPLES_BEFORE_RESTART = 3;
 
@@ -136,6 +142,9 @@ class SoakTest {
             assertSoftly(softly -> {
                 softly.assertThat(load.failures()).as("failures of clients").isEmpty();
                 softly.assertThat(warnings).as("warnings of a healthy cluster").isEmpty();
+                softly.assertThat(countFiles(bucketOf("soak").resolve("catalog").toFile()))
+                        .as("topics in the bucket")
+                        .isBetween(1L, (long) MAX_TOPICS_IN_BUCKET);
                 samples.forEach((series, values) -> softly.assertThat(mean(values.subList(SAMPLES * 5 / 6, SAMPLES)))
                         .as("%s in the last sixth, against the fourth: %s", series, values)
                         .isLessThan(MAX_GROWTH * mean(values.subList(SAMPLES / 2, SAMPLES * 4 / 6))
@@ -185,7 +194,7 @@ class SoakTest {
         }
         for (String node : nodes) {
             settings(node).put("cluster.nodes", String.join(",", founders));
-            processes.put(node, raftlog.startNode(node, settings(node)));
+            processes.put(node, raftlog.startNode(node, settings(node), WITHOUT_CACHES));
         }
         raftlog.run("cluster health --wait 120s" + on(nodes.get(0)));
     }
@@ -197,7 +206,7 @@ class SoakTest {
     private void restartOneByOne() throws Exception {
         for (String node : NODES) {
             Installation.stop(Objects.requireNonNull(processes.get(node)));
-            processes.put(node, raftlog.startNode(node, settings(node)));
+            processes.put(node, raftlog.startNode(node, settings(node), WITHOUT_CACHES));
             raftlog.run("cluster health --wait 120s" + on(node));
         }
     }
