@@ -9,6 +9,7 @@ import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,7 +37,6 @@ class DirectCommitTest {
 
     private final List<RaftMember> members = LoopbackMembers.of(2);
     private volatile CompletableFuture<Void> slowForce = CompletableFuture.completedFuture(null);
-    private volatile boolean isForcing;
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
@@ -68,15 +69,28 @@ class DirectCommitTest {
                 RaftHost follower = start(members.get(1), true)) {
             RaftServer.Division deposed = open(GROUP, leader, follower);
             open(OTHER_GROUP, leader, follower);
+            RaftLog followerLog = follower.raftServer()
+                    .getDivision(RaftGroupId.valueOf(GROUP))
+                    .getRaftLog();
+            long index = deposed.getRaftLog().getNextIndex();
             slowForce = new CompletableFuture<>();
             try {
                 submit(leader, GROUP);
-                await().until(() -> isForcing);
+                await().until(() -> followerLog.getNextIndex() > index);
                 assertThat(leader.stepDown(GROUP)).succeedsWithin(DEADLINE);
 
                 synchronized (deposed) {
                     slowForce.complete(null);
+                    await().until(() -> followerLog.getFlushIndex() >= index);
+                    // The first reply may still overtake the late one, which shares its connection.
                     assertThat(submit(leader, OTHER_GROUP)).succeedsWithin(DEADLINE);
+                    assertThat(submit(leader, OTHER_GROUP)).succeedsWithin(DEADLINE);
+                    // Both would succeed after a blocked reader too, once a new connection has replaced its own.
+                    assertThat(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false))
+                            .filteredOn(thread -> thread.getThreadName().startsWith("raft-replies"))
+                            .isNotEmpty()
+                            .noneMatch(thread -> thread.getLockOwnerId()
+                                    == Thread.currentThread().getId());
                 }
             } finally {
                 slowForce.complete(null);
@@ -112,7 +126,6 @@ class DirectCommitTest {
             @Override
             protected void onForce() {
                 if (slow && Thread.currentThread().getName().startsWith("journal")) {
-                    isForcing = !slowForce.isDone();
                     slowForce.join();
                 }
             }
