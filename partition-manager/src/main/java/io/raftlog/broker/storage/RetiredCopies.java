@@ -1,5 +1,6 @@
 package io.raftlog.broker.storage;
 
+import com.google.common.collect.Comparators;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
@@ -55,6 +56,10 @@ final class RetiredCopies {
             new PeerPort.Method<>("verify-replica", VerifyReplicaRequest.parser(), VerifyReplicaResponse.parser());
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+    /** A poll lists the directories of all replicas. So a node with many, and without retired copies, polls less often. */
+    private static final Duration IDLE_INTERVAL_PER_REPLICA = Duration.ofMillis(5);
+
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
 
     /** A copy that waits for longer is reported, because it takes disk space. */
@@ -161,6 +166,12 @@ final class RetiredCopies {
         try {
             var retired = directory.retired();
             waiting.keySet().retainAll(Set.copyOf(retired.values()));
+            if (retired.isEmpty()) {
+                return Comparators.max(
+                        POLL_INTERVAL,
+                        IDLE_INTERVAL_PER_REPLICA.multipliedBy(
+                                replicas.replicas().size()));
+            }
             MetadataImage image = images.latest();
             for (var entry : retired.entries()) {
                 if (images.isTrusted()) {
