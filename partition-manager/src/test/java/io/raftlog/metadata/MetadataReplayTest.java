@@ -9,6 +9,7 @@ import io.raftlog.protocol.Names;
 import io.raftlog.replay.RecordedLog;
 import io.raftlog.replay.ReplayCoverage;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.IntStream;
@@ -50,6 +51,7 @@ class MetadataReplayTest {
     }
 
     @Test
+    @Slow("replays the metadata logs of all releases")
     void everyEntryHasTheResultThatItHadInItsRelease() throws Exception {
         ReplayCoverage.assertReleasesReplay(MetadataReplayer.class, APPLIED_CLASSES, EXCUSED);
     }

@@ -12,6 +12,7 @@ import io.raftlog.record.Record;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
 import io.raftlog.record.TransactionMarker;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * Tests that after any sequence of appends, truncations, restarts and compactions, a read-committed reader sees exactly
  * the records of committed transactions.
  */
+@Slow("compacts and reopens many logs")
 class TransactionalLogProperties {
     private static final Path DIRECTORY = Path.of("/data/partitions/p");
     private static final LogSettings SETTINGS = new LogSettings(900, 200);

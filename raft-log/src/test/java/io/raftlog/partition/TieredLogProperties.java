@@ -29,6 +29,7 @@ import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
 import io.raftlog.record.RecordBatches;
 import io.raftlog.record.TransactionMarker;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -48,6 +49,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
 /** A reader cannot tell where a record is. The model is a log that has kept all its segments. */
+@Slow("uploads and reads many segments while the store fails")
 class TieredLogProperties {
     private static final int PRODUCERS = 3;
     private static final int MAX_TIMESTAMP = 50;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.raft.host.RaftHost;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A group elects a leader although a member has missed a configuration entry, or the leader is not in it. */
+@Slow("elections in real time")
 class JoiningVoterTest {
     private static final UUID GROUP = new UUID(17, 46);
     private static final Duration DEADLINE = Duration.ofSeconds(20);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.ByteSource;
 import io.raftlog.objectstore.ObjectStore;
+import io.raftlog.tier.Slow;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * Several processes make backups and prune them in one bucket. Before each request of one, others may take steps. Requests fail before or
  * after their effect, and processes are killed. A day may pass between steps, but not within one, which no lease could withstand.
  */
+@Slow("makes and prunes many backups")
 class BackupBucketProperties {
     private static final int FILE_BYTES = 16 << 20;
     private static final int STEPS = 60;
