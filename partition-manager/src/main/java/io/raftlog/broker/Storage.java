@@ -56,7 +56,7 @@ record Storage(
         Bucket bucket,
         OpenReplicas replicas,
         ReplicaStateLimits state) {
-    private static final Duration INDEX_BUDGET_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration INDEX_BUDGET_INTERVAL = Duration.ofSeconds(5);
     private static final int MAX_SEED_DOWNLOADS = 2;
 
     /** Opens and locks the data directory. Replicas are opened later, together with their Raft groups. */
