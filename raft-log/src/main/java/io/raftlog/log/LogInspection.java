@@ -32,6 +32,7 @@ public final class LogInspection {
     private volatile boolean damaged;
 
     private volatile LongToIntFunction epochAt = SegmentScan.ANY_EPOCH;
+    private volatile Runnable listener = () -> {};
 
     LogInspection(PartitionLog log, LogView view) {
         this.log = log;
@@ -47,6 +48,11 @@ public final class LogInspection {
         epochAt = epochs;
     }
 
+    /** Sets the listener that runs after the log has got a suspect or new damage. It runs on the finder's thread, and must not block. */
+    public void onSuspect(Runnable listener) {
+        this.listener = listener;
+    }
+
     int epochAt(long offset) {
         return epochAt.applyAsInt(offset);
     }
@@ -55,7 +61,7 @@ public final class LogInspection {
     public void suspect(CorruptLogException failure) {
         for (Segment segment : log.view().segments()) {
             if (segment.files().includes(failure.file()) && !segment.isKnown(failure)) {
-                suspects.add(segment);
+                suspect(segment);
             }
         }
     }
@@ -64,18 +70,20 @@ public final class LogInspection {
     public void suspect(long offset) {
         Segment segment = log.view().segmentOf(offset);
         if (segment.condition().damage().stream().noneMatch(known -> known.contains(offset))) {
-            suspects.add(segment);
+            suspect(segment);
         }
     }
 
     void suspect(Segment segment) {
         suspects.add(segment);
+        listener.run();
     }
 
     /** Records damage in the active segment that the caller has found. */
     void add(Segment segment, Damage damage) {
         segment.setCondition(segment.condition().plus(damage));
         damaged = true;
+        listener.run();
     }
 
     /** Whether there is neither a suspect nor known damage. Cheap. */
@@ -131,7 +139,7 @@ public final class LogInspection {
         }
         if (!segment.condition().damage().containsAll(found.get().damage())
                 || !found.get().indexProblem().equals(segment.condition().indexProblem())) {
-            suspects.add(segment);
+            suspect(segment);
         }
         long next = view.nextOffsetOf(view.indexOf(offset));
         return next >= committedEnd || view.isActive(segment) ? END : next;
@@ -144,7 +152,7 @@ public final class LogInspection {
         Optional<Damage> damage = check(view, segment, endOffset, false, bytes -> true)
                 .flatMap(found -> found.damage().stream().findFirst());
         if (damage.isPresent()) {
-            suspects.add(segment);
+            suspect(segment);
             throw damage.get().toException(segment.path());
         }
     }

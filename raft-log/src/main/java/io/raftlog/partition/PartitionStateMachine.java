@@ -74,6 +74,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     private volatile @Nullable Unreadable unreadableUncommitted;
 
+    /** See {@link ReplicaRepair#onChange}. */
+    private volatile Runnable repairListener = () -> {};
+
     private volatile long firstReplicatedOffset;
 
     /** The end of the records that were known to be committed before this replica was opened. */
@@ -327,6 +330,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
                 unreadableUncommitted =
                         new Unreadable(leaderTerm(), append.nextOffset(), String.valueOf(e.getMessage()));
             }
+            repairListener.run();
             throw e;
         }
     }
@@ -347,6 +351,22 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     void requestRebuild(String reason) {
         rebuildReason = reason;
+        repairListener.run();
+    }
+
+    /** See {@link ReplicaRepair#onChange}. */
+    void onRepairChange(Runnable listener) {
+        withFiles(current -> {
+            repairListener = listener;
+            current.log().inspection().onSuspect(listener);
+        });
+    }
+
+    /** The caller holds the write lock. New files may come with damage, and the old ones may have been retired. */
+    private void replaceFiles(OpenFiles replacement) {
+        replacement.log().inspection().onSuspect(repairListener);
+        files = replacement;
+        repairListener.run();
     }
 
     /** See {@link ReplicaRepair#rebuildReason}. */
@@ -456,7 +476,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
         unreadableBelow = 0;
         highWatermark.reset(truncated.applied().nextOffset());
         lastStableOffset.reset(truncated.applied().lastStableOffset());
-        files = truncated;
+        replaceFiles(truncated);
     }
 
     @Override
@@ -554,7 +574,7 @@ final class PartitionStateMachine implements LogBackedStateMachine {
             } else {
                 highWatermark.advance(installed.applied().nextOffset());
                 lastStableOffset.advance(installed.applied().lastStableOffset());
-                files = installed;
+                replaceFiles(installed);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

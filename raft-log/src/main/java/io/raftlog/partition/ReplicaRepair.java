@@ -38,6 +38,14 @@ public final class ReplicaRepair {
         return machine.log().inspection();
     }
 
+    /**
+     * Sets the listener that runs after the replica has got a suspect or a {@link #problem}, or its files were replaced. It may run under
+     * the replica's locks, and must not block.
+     */
+    public void onChange(Runnable listener) {
+        machine.onRepairChange(listener);
+    }
+
     /** Notes that the committed batch with this offset may be damaged. Does nothing if the replica has no such batch. */
     public void suspect(long offset) {
         OpenFiles files = machine.openFiles();
@@ -118,9 +126,11 @@ public final class ReplicaRepair {
     /**
      * Has the Raft entries purged whose batches could not be read for a follower. That follower then gets a seed, which copies the log
      * with its damage, instead of waiting for a batch that may be lost.
+     *
+     * @return whether such entries are left, so that the call must be repeated
      */
-    public void releaseUnreadableEntries() {
-        maintainer.release(machine.unreadableBelow());
+    public boolean releaseUnreadableEntries() {
+        return maintainer.release(machine.unreadableBelow());
     }
 
     /** The first thing that is known to be wrong with the replica. Cheap if nothing is. */

@@ -40,6 +40,8 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
     private final LedPartitions led = new LedPartitions(this, System::nanoTime);
 
     private final AtomicLong version = new AtomicLong();
+    private final AtomicLong filesVersion = new AtomicLong();
+    private final Set<PartitionId> toInspect = ConcurrentHashMap.newKeySet();
 
     /** @param executor runs callbacks after a commit */
     public OpenReplicas(
@@ -60,6 +62,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         try {
             PartitionReplica replica =
                     PartitionReplica.open(id, directory.partition(id), settings, executor, seeds, observer);
+            replica.repair().onChange(() -> filesChanged(id));
             opening.put(id, replica);
             FutexHash.fit(opening.size() + serving.size());
             return replica.machine();
@@ -87,7 +90,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
 
     /** Retires the files of a replica whose group is removed, and puts a retired copy in their place. */
     public void replace(PartitionId id, RetiredCopy copy) throws IOException {
-        directory.discard(id);
+        discard(id);
         Retirement.reinstate(directory.disk(), copy.directory(), directory.partition(id));
     }
 
@@ -107,6 +110,7 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
         PartitionReplica opened = opening.remove(id);
         if (opened != null) {
             serving.put(id, opened);
+            filesChanged(id);
             led.invalidate();
             version.incrementAndGet();
         }
@@ -122,6 +126,24 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
     @Override
     public void discard(PartitionId id) throws IOException {
         directory.discard(id);
+        filesChanged(id);
+    }
+
+    private void filesChanged(PartitionId id) {
+        toInspect.add(id);
+        filesVersion.incrementAndGet();
+    }
+
+    /** Returns the serving replicas that were opened, or may have got damage, since the previous call. It serves one caller only. */
+    List<PartitionReplica> drainToInspect() {
+        Set<PartitionId> drained = Set.copyOf(toInspect);
+        drained.forEach(toInspect::remove);
+        return drained.stream().flatMap(id -> replica(id).stream()).toList();
+    }
+
+    /** A number that changes after a replica's files may have been retired. */
+    long filesVersion() {
+        return filesVersion.get();
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.raftlog.broker.storage;
 
 import com.google.common.collect.ImmutableRangeSet;
 import com.google.common.collect.RangeSet;
+import io.raftlog.broker.runtime.FullPass;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.log.LogClosedException;
@@ -16,7 +17,6 @@ import io.raftlog.protocol.ErrorCode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -70,6 +70,11 @@ final class ReplicaRepairer {
     private final Queue<Skip> skips = new ConcurrentLinkedQueue<>();
     private volatile long lastRunEndNanos;
 
+    /** The replicas that the next run visits. An intact replica is visited only after an event, and by the full pass. */
+    private final Set<PartitionReplica> watched = new LinkedHashSet<>();
+
+    private final FullPass fullPass = new FullPass();
+
     /** @param reports receives the requests to rebuild a replica */
     ReplicaRepairer(
             int nodeId,
@@ -91,25 +96,34 @@ final class ReplicaRepairer {
 
     /** Makes one attempt for each replica that is due. Returns the delay before the next run. */
     Duration run() {
-        Collection<PartitionReplica> open = replicas.replicas();
-        if (!damaged.isEmpty()) {
-            damaged.keySet().retainAll(Set.copyOf(open));
+        watched.addAll(replicas.drainToInspect());
+        watched.addAll(damaged.keySet());
+        if (fullPass.isDue(nanoTime.getAsLong())) {
+            watched.addAll(replicas.replicas());
         }
-        for (PartitionReplica replica : open) {
-            ReplicaRepair repair = replica.repair();
-            repair.releaseUnreadableEntries();
-            State state = damaged.get(replica);
-            boolean due = state == null
-                    ? !repair.inspection().isIntact() || repair.problem().isPresent()
-                    : nanoTime.getAsLong() - state.dueNanos() >= 0
-                            || repair.inspection().hasSuspects();
-            if (due) {
-                attempt(replica, ImmutableRangeSet.of());
-            }
-        }
+        watched.removeIf(replica -> !visit(replica));
         skips.removeIf(this::tryToSkip);
         lastRunEndNanos = nanoTime.getAsLong();
         return POLL_INTERVAL;
+    }
+
+    /** Returns whether the next run must visit the replica again. */
+    private boolean visit(PartitionReplica replica) {
+        if (!replicas.replica(replica.id()).equals(Optional.of(replica))) {
+            damaged.remove(replica);
+            return false;
+        }
+        ReplicaRepair repair = replica.repair();
+        boolean releases = repair.releaseUnreadableEntries();
+        State state = damaged.get(replica);
+        boolean due = state == null
+                ? !repair.inspection().isIntact() || repair.problem().isPresent()
+                : nanoTime.getAsLong() - state.dueNanos() >= 0
+                        || repair.inspection().hasSuspects();
+        if (due) {
+            attempt(replica, ImmutableRangeSet.of());
+        }
+        return due || releases;
     }
 
     /** Returns whether the sources were asked. If not, the reason is transient. */

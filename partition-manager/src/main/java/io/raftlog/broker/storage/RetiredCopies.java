@@ -1,9 +1,9 @@
 package io.raftlog.broker.storage;
 
-import com.google.common.collect.Comparators;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
+import io.raftlog.broker.runtime.FullPass;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
@@ -57,9 +57,6 @@ final class RetiredCopies {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-    /** A poll lists the directories of all replicas. So a node with many, and without retired copies, polls less often. */
-    private static final Duration IDLE_INTERVAL_PER_REPLICA = Duration.ofMillis(5);
-
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(5);
 
     /** A copy that waits for longer is reported, because it takes disk space. */
@@ -93,6 +90,10 @@ final class RetiredCopies {
     private final LongSupplier nanoTime;
 
     private final Map<RetiredCopy, Waiting> waiting = new ConcurrentHashMap<>();
+    private final FullPass fullPass = new FullPass();
+
+    /** The {@link OpenReplicas#filesVersion} at which there was no retired copy; -1 if there may be one. */
+    private long emptyAtVersion = -1;
 
     /** @param otherLeaders the node that leads a partition, if it is another one */
     RetiredCopies(
@@ -163,14 +164,17 @@ final class RetiredCopies {
 
     /** Returns the delay before the next run. */
     Duration run() {
+        long version = replicas.filesVersion();
+        // The search lists the directories of all replicas, which an idle node should not do twice a second.
+        if (!fullPass.isDue(nanoTime.getAsLong()) && version == emptyAtVersion) {
+            return POLL_INTERVAL;
+        }
+        emptyAtVersion = -1;
         try {
             var retired = directory.retired();
             waiting.keySet().retainAll(Set.copyOf(retired.values()));
             if (retired.isEmpty()) {
-                return Comparators.max(
-                        POLL_INTERVAL,
-                        IDLE_INTERVAL_PER_REPLICA.multipliedBy(
-                                replicas.replicas().size()));
+                emptyAtVersion = version;
             }
             MetadataImage image = images.latest();
             for (var entry : retired.entries()) {

@@ -7,28 +7,37 @@ import io.raftlog.broker.MemoryMetadata;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.runtime.PeerPorts;
 import io.raftlog.broker.runtime.ProducerPressure;
+import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.log.Throttle;
+import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.partition.seed.SeedUnavailableException;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -147,6 +156,59 @@ class IdleReplicasTest {
 
         replicas.retire(id);
         assertThat(producerBytesAt(2)).isZero();
+    }
+
+    @Test
+    void damageThatAReaderFindsIsInspectedBeforeTheNextFullPass() throws Exception {
+        var peers = new RepairPeers(1, host.peers().port(), node -> false, directory, replicas);
+        var repairer = new ReplicaRepairer(1, replicas, directory, peers, metadata::image, command -> {}, () -> 0);
+        appendAs(7);
+        repairer.run();
+        try (var segment =
+                FileChannel.open(directory.partition(id).resolve("%020d.log".formatted(0)), StandardOpenOption.WRITE)) {
+            segment.write(ByteBuffer.wrap(new byte[] {1, 2, 3, 4}), 30);
+        }
+        repairer.run();
+        assertThat(repairer.damagedCount()).isZero();
+
+        replica.repair().suspect(0);
+        repairer.run();
+        assertThat(repairer.damagedCount()).isOne();
+
+        replicas.retire(id);
+        repairer.run();
+        assertThat(repairer.damagedCount()).isZero();
+    }
+
+    @Test
+    void aRetiredCopyIsFoundBeforeTheNextFullPass() throws Exception {
+        var nanos = new AtomicLong();
+        var scrubber = new ReplicaScrubber(
+                replicas::replicas,
+                new ReplicaScrubber.RaftFiles(UUID.randomUUID(), group -> List.of()),
+                directory.disk(),
+                directory.scrubProgress(),
+                new ReplicaScrubber.Pace(Duration.ofDays(1), new Throttle(1 << 20), new Throttle(1 << 20)),
+                InstantSource.system(),
+                nanos::get);
+        var retired = new RetiredCopies(
+                directory,
+                replicas,
+                scrubber,
+                new LatestMetadata(),
+                host.peers().port(),
+                partition -> Optional.empty(),
+                nanos::get);
+        appendAs(7);
+        replicas.retire(id);
+        host.removeGroup(id.asUuid());
+        retired.run();
+
+        replicas.discard(id);
+        retired.run();
+
+        nanos.set(Duration.ofHours(2).toNanos());
+        assertThat(retired.notices(1)).extracting(StatusNotice::code).containsExactly(ErrorCode.RETIRED_COPY_KEPT);
     }
 
     private long producerBytesAt(long nowNanos) {
