@@ -67,7 +67,11 @@ final class BackgroundTasks implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundTasks.class);
     private static final Duration RECONCILE_INTERVAL = Duration.ofSeconds(10);
     private static final Duration LEVEL_CHECK_INTERVAL = Duration.ofSeconds(1);
-    private static final Duration DIGEST_POLL_INTERVAL = Duration.ofMillis(250);
+    private static final Duration DIGEST_POLL_INTERVAL = Duration.ofSeconds(1);
+
+    /** Deletions and placement wait for a node's first comparison, so it polls more often until its metadata is trusted. */
+    private static final Duration UNTRUSTED_DIGEST_POLL_INTERVAL = Duration.ofMillis(250);
+
     private static final Duration RECONCILE_BACKOFF = Duration.ofSeconds(1);
 
     /** A node that is not registered after this time joins elections anyway, because it may have the longest log. */
@@ -132,7 +136,8 @@ final class BackgroundTasks implements AutoCloseable {
                 () -> voterStatus.notices().stream().map(StatusNotice::message).findAny());
         add(watchImpairment(node, storage, consensus, readiness), Trait.NEEDS_REGISTRATION);
         // It must not wait for the registration, which a node whose metadata version has diverged may never complete.
-        add(compareMetadata(node, consensus));
+        PeriodicTask digests = compareMetadata(node, consensus);
+        add(digests);
         add(watchCatchUp(node, storage, consensus, readiness), Trait.NEEDS_REGISTRATION, Trait.USES_FILES);
         this.registration = registration(node, storage, consensus, serving, replica, role);
         add(node.tasks().create("registration", registration::attempt));
@@ -269,6 +274,7 @@ final class BackgroundTasks implements AutoCloseable {
                 Trait.NEEDS_REGISTRATION,
                 Trait.FOLLOWS_METADATA,
                 Trait.BALANCES);
+        images.onMarker(digests::wake);
     }
 
     private void add(PeriodicTask task, Trait... traits) {
@@ -330,7 +336,7 @@ final class BackgroundTasks implements AutoCloseable {
             if (held && comparison.isTrusted() && started) {
                 with(Trait.FOLLOWS_METADATA).forEach(PeriodicTask::wake);
             }
-            return DIGEST_POLL_INTERVAL;
+            return comparison.isTrusted() ? DIGEST_POLL_INTERVAL : UNTRUSTED_DIGEST_POLL_INTERVAL;
         });
     }
 

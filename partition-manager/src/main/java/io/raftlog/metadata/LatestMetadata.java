@@ -52,6 +52,7 @@ public final class LatestMetadata {
     private volatile long index = -1;
 
     private final AtomicReference<@Nullable DigestMarker> marker = new AtomicReference<>();
+    private volatile Runnable markerListener = () -> {};
 
     private volatile BooleanSupplier trusted = () -> true;
 
@@ -110,8 +111,14 @@ public final class LatestMetadata {
         return Optional.ofNullable(marker.getAndSet(null));
     }
 
+    /** Sets the listener that runs when {@link #takeMarker} has a new marker. It runs on the apply thread, and must not block. */
+    public void onMarker(Runnable listener) {
+        markerListener = listener;
+    }
+
     void mark(DigestMarker applied) {
         marker.set(applied);
+        markerListener.run();
     }
 
     /** Applies the command of a Raft entry, and publishes the result unless a later entry is published. */
