@@ -42,8 +42,8 @@ public final class ClientQuotas {
     /** A client id can have 32 KiB, so a bucket keeps only its beginning. */
     private static final int MAX_CLIENT_ID_LENGTH = 128;
 
-    /** A fetch returns at most the quota of a quarter of a second, so that the rate is even. */
-    private static final int FETCHES_PER_SECOND = 4;
+    /** A connection moves at most the quota of a quarter of a second at once, so that the rate is even. */
+    private static final int TRANSFERS_PER_SECOND = 4;
 
     /** What a quota limits. */
     public enum Direction {
@@ -89,10 +89,17 @@ public final class ClientQuotas {
 
     /** Returns the size limit for the response to a fetch. The first batch of a response may exceed it. */
     public int maxFetchBytes(Caller caller, int requestedBytes) {
-        Key key = find(caller, Direction.CONSUME);
-        return key == null
-                ? requestedBytes
-                : (int) Math.min(requestedBytes, key.bytesPerSecond() / FETCHES_PER_SECOND + 1);
+        return (int) maxBytes(caller, Direction.CONSUME, requestedBytes);
+    }
+
+    /** Returns the size limit for produce requests that are read together. The last of them may exceed it. */
+    public long maxProduceBytes(Caller caller, long requestedBytes) {
+        return maxBytes(caller, Direction.PRODUCE, requestedBytes);
+    }
+
+    private long maxBytes(Caller caller, Direction direction, long requestedBytes) {
+        Key key = find(caller, direction);
+        return key == null ? requestedBytes : Math.min(requestedBytes, key.bytesPerSecond() / TRANSFERS_PER_SECOND + 1);
     }
 
     /** Returns how long a connection with this delay pauses before it asks its {@link Pacer} again. */

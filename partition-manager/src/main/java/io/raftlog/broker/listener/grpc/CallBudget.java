@@ -12,6 +12,7 @@ import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool.Slot;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -154,6 +155,21 @@ final class CallBudget extends ServerStreamTracer {
     /** The lease for records that a handler reads into the response. */
     Lease response() {
         return response;
+    }
+
+    /**
+     * Counts the messages that have begun to arrive, and that the handler has not retained yet. The count ends at
+     * {@code maxCount}, or with the message that reaches {@code maxBytes}.
+     */
+    int bufferedRequests(int maxCount, long maxBytes) {
+        int count = 0;
+        long bytes = 0;
+        for (Iterator<Lease> each = requests.iterator();
+                each.hasNext() && count < maxCount && bytes < maxBytes;
+                count++) {
+            bytes += each.next().bytes();
+        }
+        return count;
     }
 
     /**

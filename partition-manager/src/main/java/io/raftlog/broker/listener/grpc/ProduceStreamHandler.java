@@ -18,8 +18,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One producer's stream. It requests the next message only while in-flight bytes, in-flight batches and unread
+ * One producer's stream. It requests further messages only while in-flight bytes, in-flight batches and unread
  * responses are below their limits (back-pressure), and while no quota pauses the connection.
+ *
+ * <p>It requests all messages that have already arrived at once, as far as those limits allow. Each request is a round
+ * trip to the network thread. With one for each message, a backlog on a busy node would wait in the stream, and each
+ * batch would find its partition idle and pay for a Raft entry of its own.
  *
  * <p>gRPC calls this class from one thread at a time. Responses come from any thread and are written under the lock.
  */
@@ -38,7 +42,9 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     private final Pacer pacer = call.pacer(Direction.PRODUCE);
     private long bytes;
     private int inFlight;
-    private boolean nextRequested;
+    /** The number of messages that gRPC has been asked for, and has not delivered yet. */
+    private int requested;
+
     private boolean throttled;
     private boolean halfClosed;
     private boolean closed;
@@ -73,12 +79,12 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
             return;
         }
         pacer.charge(caller, request.getSerializedSize());
+        CompletableFuture<Void> answered = call.retainRequestUntil(new CompletableFuture<>());
         synchronized (this) {
-            nextRequested = false;
+            requested--;
             request.getBatchesList().forEach(batch -> bytes += weight(batch));
             inFlight += count;
         }
-        CompletableFuture<Void> answered = call.retainRequestUntil(new CompletableFuture<>());
         api.call(endpoint, caller, request)
                 .exceptionally(failure -> Collections.nCopies(count, CompletableFuture.failedFuture(failure)))
                 .thenAccept(results -> {
@@ -134,7 +140,7 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     }
 
     private synchronized void requestNext() {
-        if (nextRequested
+        if (requested > 0
                 || throttled
                 || halfClosed
                 || closed
@@ -145,8 +151,10 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
         }
         Duration delay = pacer.delay(caller);
         if (delay.isZero()) {
-            nextRequested = true;
-            out.request(1);
+            int buffered = call.bufferedRequests(
+                    (MAX_IN_FLIGHT - inFlight) / MAX_BATCHES, api.quotas().maxProduceBytes(caller, maxBytes - bytes));
+            requested = Math.max(1, buffered);
+            out.request(requested);
         } else {
             throttled = true;
             call.afterPause(delay, this::endPause);

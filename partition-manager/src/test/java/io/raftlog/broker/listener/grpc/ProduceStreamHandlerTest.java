@@ -7,12 +7,15 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Status;
 import io.raftlog.broker.api.MemoryNode;
+import io.raftlog.model.Quota;
+import io.raftlog.model.QuotaEntity;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.InitProducerRequest;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.ProduceRequest;
 import io.raftlog.protocol.v1.ProduceResponse;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -73,6 +76,31 @@ class ProduceStreamHandlerTest {
             assertThat(producer.nextResponse().hasError()).isFalse();
         }
         assertThat(server.partition.heldBack()).isZero();
+    }
+
+    @Test
+    void bufferedRequestsAreReadTogetherUpToTheQuotaOfAQuarterOfASecond() {
+        var everyone = new QuotaEntity(null, QuotaEntity.DEFAULT);
+        server.quotas.put(everyone, new Quota(everyone, 400_000, 0));
+        server.partition.holdBack = true;
+        ProducerCall producer = new ProducerCall(server.channel);
+        // A new bucket credits half a second, so this batch pauses the stream for a little over 100 ms.
+        producer.send(0, server.id, MemoryNode.batch(240_000));
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> server.partition.heldBack() == 1);
+        server.partition.release();
+        for (int i = 1; i <= 10; i++) {
+            producer.send(i, server.id, MemoryNode.batch(30_000));
+        }
+        await().atMost(MemoryGrpcServer.DEADLINE)
+                .until(() -> server.node.budgets.requests().usedBytes() > 300_000);
+
+        // The first of these requests already pauses the stream again.
+        server.quotaNanos.set(Duration.ofMillis(105).toNanos());
+
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> server.partition.heldBack() >= 4);
+        // The server's only thread answers this call after the requests that it has read.
+        server.broker().initProducer(InitProducerRequest.getDefaultInstance());
+        assertThat(server.partition.heldBack()).isEqualTo(4);
     }
 
     @Test
