@@ -506,23 +506,20 @@ public final class LedQueue {
          * So a record that crashes its workers takes ever fewer neighbors with it.
          */
         private void takeSuspects(Range<Progress> first) {
-            List<Range<Progress>> suspects = new ArrayList<>();
             long count = 0;
             long limit = Math.min(room, wanted);
             for (var next = Optional.of(first);
                     next.filter(this::isSuspect).isPresent() && count < limit;
                     next = firstOrdinary(next.get().end())) {
-                suspects.add(next.get());
                 count += next.get().size();
             }
             wanted = Math.max(1, Math.min(count, limit) >> (first.value().charged() - suspectCharge + 1));
             wholeBatches = false;
             // If compaction has removed them all, the next acquisition goes on behind them.
             dueMs = nowMs;
-            for (Range<Progress> range : suspects) {
-                if (!take(range)) {
-                    return;
-                }
+            var next = Optional.of(first);
+            while (next.filter(this::isSuspect).isPresent() && take(next.get())) {
+                next = firstOrdinary(next.get().end());
             }
         }
 

@@ -40,6 +40,11 @@ class QueueProperties {
     }
 
     @Example
+    void aCompactedRecordThatHasFailedOftenDoesNotHideTheNextOne() {
+        aQueueDoesWhatTheModelAllows(-867_281);
+    }
+
+    @Example
     void aGapOfBillionsOfOffsetsIsOneStep() {
         long far = 1L << 40;
         var reader = new Reader(List.of(
