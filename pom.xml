@@ -40,55 +40,59 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <skipTests>false</skipTests>
     <jar.skipIfEmpty>false</jar.skipIfEmpty>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The project has no public address yet. tools/release/build replaces this one. -->
     <raftlog.url>https://raftlog.invalid</raftlog.url>
 
-    <ratis.version>3.3.0</ratis.version>
-    <grpc.version>1.85.1</grpc.version>
-    <!-- Newer generators publish a POM but no linux-x86_64 binary. -->
+    <ratis.version>3.3.1</ratis.version>
+    <grpc.version>1.86.0</grpc.version>
+    <!-- Pinned, because some newer generators publish a POM but no linux-x86_64 binary. -->
     <grpc.generator.version>1.83.1</grpc.generator.version>
-    <netty.version>4.2.17.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <!-- 4.37 rejects an overlong varint that 0.9.0 accepts in a command, so the replicas of a rolling upgrade could diverge.
+         PartitionReplayTest shows it. -->
     <protobuf.version>4.36.2</protobuf.version>
     <kafka.version>4.3.2</kafka.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <aws.version>2.59.7</aws.version>
-    <s3proxy.version>2.6.0</s3proxy.version>
+    <aws.version>2.61.10</aws.version>
+    <!-- The latest version for which the jar with all dependencies resolves. -->
+    <s3proxy.version>4.1.0</s3proxy.version>
     <jose4j.version>0.9.7</jose4j.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.6.6</logback.version>
-    <micrometer.version>1.17.3</micrometer.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
-    <jackson.version>2.22.4</jackson.version>
+    <logback.version>1.6.10</logback.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
+    <jackson.version>2.23.1</jackson.version>
     <picocli.version>4.7.7</picocli.version>
     <jte.version>3.2.5</jte.version>
     <!-- The console's Exchange class has this version in a path. -->
-    <htmx.version>2.0.8</htmx.version>
+    <htmx.version>2.0.11</htmx.version>
     <progressbar.version>0.10.2</progressbar.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jna.version>5.18.1</jna.version>
-    <zstd.version>1.5.7-28</zstd.version>
-    <lz4.version>1.12.1</lz4.version>
-    <snappy.version>1.1.10.12</snappy.version>
-    <jspecify.version>1.0.0</jspecify.version>
-    <junit.version>5.14.4</junit.version>
+    <zstd.version>1.6.0-3</zstd.version>
+    <lz4.version>1.17.1</lz4.version>
+    <snappy.version>1.1.10.13</snappy.version>
+    <jspecify.version>1.0.1</jspecify.version>
+    <junit.version>6.1.3</junit.version>
     <!-- Do not upgrade: jqwik's terms of use changed with 1.10. The enforcer plugin pins this version. -->
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <selenium.version>4.53.0</selenium.version>
-    <archunit.version>1.5.0</archunit.version>
-    <asm.version>9.10.1</asm.version>
-    <jacoco.version>0.8.15</jacoco.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <selenium.version>4.55.0</selenium.version>
+    <archunit.version>1.5.1</archunit.version>
+    <asm.version>9.11.1</asm.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <palantir.version>2.103.0</palantir.version>
     <!-- Modules with heavier tests add to these JVM options. -->
     <surefire.argLine>-Xmx1g</surefire.argLine>
+    <!-- As in jvm.options. Without these each test JVM prints warnings. -->
+    <surefire.access>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</surefire.access>
     <!-- The test classes of a module run in this many JVMs. TestPorts keeps their ports apart. -->
     <forkCount>2</forkCount>
     <!-- Set by modules that are built after the distribution: their tests start nodes from it. -->
@@ -298,12 +302,12 @@
       <dependency>
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
-        <version>1.8</version>
+        <version>1.9</version>
       </dependency>
       <dependency>
         <groupId>com.github.ben-manes.caffeine</groupId>
         <artifactId>caffeine</artifactId>
-        <version>3.2.0</version>
+        <version>3.3.1</version>
       </dependency>
       <dependency>
         <!-- Without the codecs of its container files. -->
@@ -420,11 +424,6 @@
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-registry-prometheus</artifactId>
         <version>${micrometer.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>net.java.dev.jna</groupId>
-        <artifactId>jna</artifactId>
-        <version>${jna.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.luben</groupId>
@@ -567,23 +566,23 @@
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
           <configuration>
             <skipIfEmpty>${jar.skipIfEmpty}</skipIfEmpty>
             <archive>
@@ -596,25 +595,25 @@
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-assembly-plugin</artifactId>
-          <version>3.7.1</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.13.0</version>
+          <version>3.16.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
-            <argLine>${surefire.argLine} ${surefire.compiler}</argLine>
+            <argLine>${surefire.argLine} ${surefire.access} ${surefire.compiler}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- What a test prints is in target/surefire-reports. -->
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -633,9 +632,9 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
+            <protoc>${protobuf.version}</protoc>
           </configuration>
         </plugin>
         <plugin>
@@ -646,7 +645,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -675,7 +674,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>what-we-build-with</id>
@@ -685,10 +684,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requirePluginVersions>
                   <banSnapshots>false</banSnapshots>
@@ -764,6 +763,7 @@
               <compilerArgs>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <arg>-Werror</arg>
                 <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Spec,picocli.CommandLine.Mixin -XepOpt:NullAway:CustomInitializerAnnotations=net.jqwik.api.lifecycle.BeforeTry -Xep:MissingSummary:OFF -Xep:EqualsGetClass:OFF -Xep:AddressSelection:OFF -Xep:StringSplitter:OFF -Xep:FutureReturnValueIgnored:OFF</arg>
               </compilerArgs>

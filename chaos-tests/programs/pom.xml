@@ -21,11 +21,11 @@
 
   <properties>
     <!-- docs/reference/kafka.md names these versions. -->
-    <debezium.version>3.7.1.Final</debezium.version>
+    <debezium.version>3.8.0.Final</debezium.version>
     <flink.version>2.2.1</flink.version>
     <flink.kafka.version>5.0.0-2.2</flink.kafka.version>
     <spark.version>4.3.0</spark.version>
-    <spring.kafka.version>4.2.0</spring.kafka.version>
+    <spring.kafka.version>4.2.1</spring.kafka.version>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>

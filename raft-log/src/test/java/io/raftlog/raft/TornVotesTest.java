@@ -57,6 +57,7 @@ class TornVotesTest {
             // Version 0.9.0 let Ratis force this file in each term.
             assertThat(group.resolve("current/raft-meta.conf")).doesNotExist();
             Files.writeString(group.resolve("current/raft-meta.conf"), "torn");
+            Files.writeString(group.resolve("current/raft-meta.bootstrap"), "torn");
         }
         applied.clear();
         run(torn, hosts -> {

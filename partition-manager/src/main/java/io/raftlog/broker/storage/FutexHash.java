@@ -1,7 +1,12 @@
 package io.raftlog.broker.storage;
 
-import com.sun.jna.NativeLibrary;
-import com.sun.jna.Platform;
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.invoke.MethodHandle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,16 +20,13 @@ import org.slf4j.LoggerFactory;
 final class FutexHash {
     private static final Logger LOG = LoggerFactory.getLogger(FutexHash.class);
 
-    /** The system property that tells JNA where to unpack its library. Its default is in the user's home. */
-    static final String JNA_TMPDIR = "jna.tmpdir";
-
-    /** With fewer replicas, the gain is not worth the time that JNA takes to load. */
+    /** With fewer replicas, the gain is not worth the time that the native linker takes to load. */
     static final int MIN_REPLICAS = 50;
 
     /** A slot takes 64 bytes of kernel memory. */
     static final int SLOTS = 8_192;
 
-    private static final long PR_FUTEX_HASH = 78;
+    private static final int PR_FUTEX_HASH = 78;
     private static final long SET_SLOTS = 1;
     private static final long GET_SLOTS = 2;
 
@@ -52,13 +54,20 @@ final class FutexHash {
 
     /** Returns the size of the table; not positive if the process has none of its own. */
     static int slots() {
-        return Platform.isLinux() && Platform.is64Bit() ? prctl(GET_SLOTS, 0) : 0;
+        boolean linux64 = System.getProperty("os.name").equals("Linux") && ADDRESS.byteSize() == Long.BYTES;
+        return linux64 ? prctl(GET_SLOTS, 0) : 0;
     }
 
     private static int prctl(long operation, long slots) {
-        System.getProperties().putIfAbsent(JNA_TMPDIR, System.getProperty("java.io.tmpdir"));
-        return NativeLibrary.getProcess()
-                .getFunction("prctl")
-                .invokeInt(new Object[] {PR_FUTEX_HASH, operation, slots, 0L, 0L});
+        Linker linker = Linker.nativeLinker();
+        MethodHandle prctl = linker.downcallHandle(
+                linker.defaultLookup().findOrThrow("prctl"),
+                FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG),
+                Linker.Option.firstVariadicArg(1));
+        try {
+            return (int) prctl.invokeExact(PR_FUTEX_HASH, operation, slots, 0L, 0L);
+        } catch (Throwable e) {
+            throw new IllegalStateException("cannot call prctl: " + e, e);
+        }
     }
 }

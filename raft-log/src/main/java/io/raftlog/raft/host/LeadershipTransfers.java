@@ -62,7 +62,7 @@ final class LeadershipTransfers {
     }
 
     /**
-     * Whether a transfer failed in a way that leaves Ratis 3.3.0 in an inconsistent state. Ratis then still regards the
+     * Whether a transfer failed in a way that leaves Ratis 3.3.1 in an inconsistent state. Ratis then still regards the
      * transfer as pending, and rejects every proposal and every further transfer until the leader steps down.
      */
     private static boolean isStuck(RaftClientReply reply) {

@@ -25,7 +25,7 @@ import org.apache.ratis.server.RaftServer;
  *
  * <p>A new member becomes a voter in one step, with Ratis' staging: the leader sends it entries while it has no vote,
  * and appends the new configuration only once it has nearly caught up. Members that leave are removed in the same step.
- * New members are not added as Ratis listeners (non-voters) and then promoted, because Ratis 3.3.0 never regards a
+ * New members are not added as Ratis listeners (non-voters) and then promoted, because Ratis 3.3.1 never regards a
  * promoted listener as caught up. If a later membership change failed, the leader would stop replicating to that
  * member.
  *
@@ -86,7 +86,7 @@ final class RatisMembership {
     }
 
     /**
-     * Whether the leader still replicates to a removed member that is among {@code voters}. Ratis 3.3.0 does so if the
+     * Whether the leader still replicates to a removed member that is among {@code voters}. Ratis 3.3.1 does so if the
      * leader changes during the removal. Adding that member again would fail halfway, and block all later membership
      * changes.
      */

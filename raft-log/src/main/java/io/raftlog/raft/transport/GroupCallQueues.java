@@ -11,7 +11,7 @@ import org.apache.ratis.protocol.RaftGroupId;
  * Executes incoming appends and snapshot installations sequentially for each Raft group. Calls that may block run on other threads, so
  * that groups do not delay each other.
  *
- * <p>The order matters because Ratis 3.3.0 checks the term of an append under a lock, but writes to the log outside
+ * <p>The order matters because Ratis 3.3.1 checks the term of an append under a lock, but writes to the log outside
  * that lock. If appends of an old and a new leader arrive at the same time over their connections, the old one could be
  * written last and remove the new leader's entries. Snapshot installations likewise write the group's configuration
  * file without a lock.

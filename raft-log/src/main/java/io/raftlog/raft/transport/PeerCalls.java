@@ -315,7 +315,7 @@ final class PeerCalls implements PeerListener.Handshakes {
 
     /**
      * Refuses a snapshot installation while a configuration entry is about to be applied; the leader retries. Ratis
-     * 3.3.0 stores the configuration both when it installs a snapshot and when it applies such an entry. The two
+     * 3.3.1 stores the configuration both when it installs a snapshot and when it applies such an entry. The two
      * threads would write the same temporary file without a lock.
      */
     private void requireNoConfigurationToApply(RaftServer.Division replica) throws ServerNotReadyException {
@@ -331,7 +331,7 @@ final class PeerCalls implements PeerListener.Handshakes {
     }
 
     /**
-     * Removes the configuration from a request in three cases that Ratis 3.3.0 mishandles.
+     * Removes the configuration from a request in three cases that Ratis 3.3.1 mishandles.
      *
      * <ul>
      *   <li>This node already has the configuration. Ratis would clear it briefly. An election that started in that

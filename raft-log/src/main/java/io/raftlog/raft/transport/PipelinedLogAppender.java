@@ -248,7 +248,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             failed(run, refusal);
             return null;
         }
-        TermIndex firstAvailable = hasSnapshotUpToNext() ? null : shouldNotifyToInstallSnapshot();
+        TermIndex firstAvailable = shouldNotifyToInstallSnapshot();
         if (firstAvailable != null) {
             return () -> {
                 notifyInstallSnapshot(run, firstAvailable);
@@ -554,19 +554,6 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         }
         // Wake the appender to retry. It would otherwise sleep until the next heartbeat.
         wake();
-    }
-
-    /**
-     * Whether the follower has reported a snapshot that ends right before the first entry of this log. If so, appends
-     * can resume without the check of the previous entry, because a snapshot covers only committed entries. Ratis
-     * itself would keep notifying the follower to install a snapshot.
-     */
-    private boolean hasSnapshotUpToNext() {
-        long next = getFollower().getNextIndex();
-        return next > RaftLog.LEAST_VALID_LOG_INDEX
-                && next == getFollower().getSnapshotIndex() + 1
-                && next == getRaftLog().getStartIndex()
-                && getFollower().hasAttemptedToInstallSnapshot();
     }
 
     /**

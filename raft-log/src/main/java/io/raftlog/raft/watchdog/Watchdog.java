@@ -93,7 +93,7 @@ public final class Watchdog implements AutoCloseable {
     }
 
     void check() {
-        checkerId = Thread.currentThread().getId();
+        checkerId = Thread.currentThread().threadId();
         progress.check(read()).filter(this::isConfirmed).ifPresent(found -> {
             LOG.error("{}; threads:\n{}", found.reason(), threads());
             failStop.halt(found.group(), found.reason(), new IllegalStateException("found by the watchdog"));

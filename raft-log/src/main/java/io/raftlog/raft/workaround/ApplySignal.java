@@ -13,7 +13,7 @@ import org.apache.ratis.util.AwaitForSignal;
  *
  * <p>Defect: a signal between the thread's check and its wait is lost. The thread therefore polls ten times a second,
  * and entries are applied up to 100 ms late.
- * Ratis 3.3.0 · Upstream: none found · Test: {@code QuietThreadsTest}
+ * Ratis 3.3.1 · Upstream: none found · Test: {@code QuietThreadsTest}
  */
 public final class ApplySignal extends AwaitForSignal {
     /** The maximum wait. If Ratis ever fails to signal a commit, the watchdog calls {@link #wake} sooner. */

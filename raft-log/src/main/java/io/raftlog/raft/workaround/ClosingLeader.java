@@ -7,7 +7,7 @@ import org.apache.ratis.server.RaftServer;
  * Ensures that no leader runs once its replica has closed the Raft log.
  *
  * <p>Defect: Ratis closes a replica without holding the replica's lock. So the leader's event thread may still be using
- * the log, and an election that has just been won may start a leader that nothing stops. Ratis 3.3.0 · Upstream: none
+ * the log, and an election that has just been won may start a leader that nothing stops. Ratis 3.3.1 · Upstream: none
  * found · Tests: {@code UnexpectedCloseTest}, {@code OvertakenElectionTest}
  */
 public final class ClosingLeader {

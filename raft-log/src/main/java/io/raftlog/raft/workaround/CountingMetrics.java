@@ -21,7 +21,7 @@ import org.apache.ratis.util.TimeDuration;
  * {@code ServiceLoader}.
  *
  * <p>Defect: Ratis samples several latencies for every entry, which costs a tenth of a node's CPU under load.
- * Ratis 3.3.0 · Upstream: none found · Test: {@code CountingMetricsTest}
+ * Ratis 3.3.1 · Upstream: none found · Test: {@code CountingMetricsTest}
  *
  * <p>Thread-safe.
  */

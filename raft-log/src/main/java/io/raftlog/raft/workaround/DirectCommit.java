@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
  * Advances a leader's commit index on the thread that has read a follower's reply, which serves all groups.
  *
  * <p>Defect: each leader commits on a thread of its own, which is woken by its own flush and by each follower's reply. That is up to three
- * thread switches for an entry, and only one of them commits it. Ratis 3.3.0 · Upstream: none found · Test: {@code DirectCommitTest}, {@code QuietThreadsTest}
+ * thread switches for an entry, and only one of them commits it. Ratis 3.3.1 · Upstream: none found · Test: {@code DirectCommitTest}, {@code QuietThreadsTest}
  */
 public final class DirectCommit {
     private static final Logger LOG = LoggerFactory.getLogger(DirectCommit.class);

@@ -13,7 +13,7 @@ import org.apache.ratis.util.Timestamp;
  *
  * <p>Defects: each timer starts its election by itself, so nothing limits how many run. Thousands take so long that they
  * time out and are retried forever. A listener that becomes a voter holds its lock and waits for its timer's thread, which
- * may wait for the same lock. No public method resets a timer. Ratis 3.3.0 · Upstream: the deadlock is caused by
+ * may wait for the same lock. No public method resets a timer. Ratis 3.3.1 · Upstream: the deadlock is caused by
  * RATIS-2378, no fix found · Test: {@code QuietThreadsTest}, {@code PromotedListenerTest}
  *
  * <p>Thread-safe.

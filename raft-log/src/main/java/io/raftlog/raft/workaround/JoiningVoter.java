@@ -10,7 +10,7 @@ import org.apache.ratis.util.LifeCycle;
  *
  * <p>Defect: such a replica refuses to vote until it has the final configuration, also after a restart. Its leader needs that vote from the moment
  * at which it has appended the final configuration. So if the leader steps down before it has sent that entry, a group of two never
- * elects another. Ratis 3.3.0 · Upstream: RATIS-1912 mends only the joint phase · Test: {@code JoiningVoterTest}
+ * elects another. Ratis 3.3.1 · Upstream: RATIS-1912 mends only the joint phase · Test: {@code JoiningVoterTest}
  *
  * <p>Thread-safe.
  */

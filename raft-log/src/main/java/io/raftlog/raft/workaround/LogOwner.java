@@ -13,7 +13,7 @@ import org.apache.ratis.util.JavaUtils;
  * The calls that a Raft log makes on the Ratis replica that owns it.
  *
  * <p>Defect: {@code RaftLog} is a public interface, but no setting selects an implementation, and these calls are
- * private. Ratis 3.3.0 · Upstream: none found · Test: {@code RaftHostTest}, {@code HostilePeersTest}
+ * private. Ratis 3.3.1 · Upstream: none found · Test: {@code RaftHostTest}, {@code HostilePeersTest}
  */
 public interface LogOwner {
     /** Called after the flush index has advanced, so that a leader can commit. */

@@ -8,7 +8,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
  *
  * <p>Defect: an append without a previous entry is taken to follow entry 0, although it precedes it. So the follower
  * commits one entry too many, which may be a deposed leader's, and then refuses the leader's entry at that index forever.
- * Ratis 3.3.0 · Upstream: caused by RATIS-1161 · Test: {@code HostilePeersTest}
+ * Ratis 3.3.1 · Upstream: caused by RATIS-1161 · Test: {@code HostilePeersTest}
  */
 public final class MatchedCommit {
     private MatchedCommit() {}

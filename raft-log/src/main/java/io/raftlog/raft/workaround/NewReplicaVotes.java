@@ -12,7 +12,7 @@ import org.apache.ratis.protocol.RaftGroupId;
  * <p>Defect: a candidate with committed entries ignores the vote of a replica with an empty log, because that replica
  * may have lost acknowledged entries. So a partition stays leaderless if its first leader fails before a new replica
  * has an entry. Ratis does count the vote if the reply omits the last entry, so this class removes that field.
- * Ratis 3.3.0 · Upstream: since RATIS-1995, on purpose · Test: {@code NewReplicaVotesTest}
+ * Ratis 3.3.1 · Upstream: since RATIS-1995, on purpose · Test: {@code NewReplicaVotesTest}
  *
  * <p>Thread-safe.
  */

@@ -16,7 +16,7 @@ import org.apache.ratis.util.function.CheckedSupplier;
  *
  * <p>Defect: if an RPC makes a replica a follower before its group has started, the group never starts until the
  * process is restarted. Also, closing does not wait for the RPCs in flight. They can then write the term, the vote or
- * the members to a deleted directory, or to the directory of the next replica. Ratis 3.3.0 · Upstream: RATIS-2149 and
+ * the members to a deleted directory, or to the directory of the next replica. Ratis 3.3.1 · Upstream: RATIS-2149 and
  * RATIS-2172 for similar cases, none found for these · Tests: {@code PausedGroupsTest}, {@code ClosingRaftHostTest}
  *
  * <p>Thread-safe.

@@ -11,7 +11,7 @@ import org.apache.ratis.util.ResourceSemaphore;
  *
  * <p>Defect: a leader that steps down closes its semaphores, and then fails its pending proposals. If the apply thread
  * removes a pending proposal between these steps, releasing the proposal's permit throws. Neither thread then completes
- * that proposal. Ratis 3.3.0 · Upstream: none found · Test: {@code ProposalPermitsTest}
+ * that proposal. Ratis 3.3.1 · Upstream: none found · Test: {@code ProposalPermitsTest}
  *
  * <p>Thread-safe. This wrapper delegates to Ratis' semaphore, so it can be installed while permits are held.
  */

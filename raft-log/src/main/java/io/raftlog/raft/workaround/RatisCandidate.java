@@ -9,7 +9,7 @@ import org.apache.ratis.server.RaftServer;
  *
  * <p>Defect: the only public way to start an election is a request from the leader, which Ratis refuses if the log is
  * empty or the last election had no winner.
- * Ratis 3.3.0 · Upstream: none found · Test: {@code LeaderlessGroupTest}
+ * Ratis 3.3.1 · Upstream: none found · Test: {@code LeaderlessGroupTest}
  *
  * <p>Thread-safe.
  */

@@ -12,11 +12,11 @@ import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.MemoizedCheckedSupplier;
 
 /**
- * Keeps Ratis away from the two files in which it would store a group's vote and members. raftlog keeps both in files of its own.
+ * Keeps Ratis away from the files in which it would store a group's vote and members. raftlog keeps both in files of its own.
  *
  * <p>Defect: Ratis reads these files whatever the Raft log is. They have no checksum, and are replaced even if the new
  * file could not be written. One damaged file keeps the whole server from starting. Ratis also forces the members in each term, and
- * lists the directories of all groups for each group that it opens. Ratis 3.3.0 · Upstream: none found ·
+ * lists the directories of all groups for each group that it opens. Ratis 3.3.1 · Upstream: none found ·
  * Test: {@code TornVotesTest}
  */
 public final class RatisFiles {
@@ -42,6 +42,8 @@ public final class RatisFiles {
     public static void reset(Path groupDirectory) throws IOException {
         Path current = Files.createDirectories(groupDirectory.resolve("current"));
         Files.deleteIfExists(current.resolve("raft-meta.conf"));
+        // Ratis writes a new group's first members here before it can be detached. It would refuse to open the group with others.
+        Files.deleteIfExists(current.resolve("raft-meta.bootstrap"));
         Path vote = current.resolve("raft-meta");
         if (vote.toFile().length() != NO_VOTE.length || !Arrays.equals(Files.readAllBytes(vote), NO_VOTE)) {
             Files.write(vote, NO_VOTE);

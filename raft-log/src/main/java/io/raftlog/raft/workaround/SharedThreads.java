@@ -11,7 +11,7 @@ import org.apache.ratis.server.RaftServer;
  *
  * <p>Defect: the pool of an idle group lets its thread exit. The thread that reads the connection then has to start a
  * new thread, while the calls of all groups wait.
- * Ratis 3.3.0 · Upstream: none found · Test: {@code QuietThreadsTest}
+ * Ratis 3.3.1 · Upstream: none found · Test: {@code QuietThreadsTest}
  *
  * <p>Thread-safe.
  */

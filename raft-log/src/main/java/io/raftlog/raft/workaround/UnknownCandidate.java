@@ -18,7 +18,7 @@ import org.apache.ratis.util.LifeCycle;
  *
  * <p>Defect: a replica refuses every candidate that its own configuration does not name. The new member refuses that replica too,
  * whose log is behind. So the two elect no leader, although they are a majority of the new configuration.
- * Ratis 3.3.0 · Upstream: related to RATIS-1912 · Test: {@code JoiningVoterTest}
+ * Ratis 3.3.1 · Upstream: related to RATIS-1912 · Test: {@code JoiningVoterTest}
  *
  * <p>Thread-safe.
  */

@@ -90,7 +90,7 @@ class DirectCommitTest {
                             .filteredOn(thread -> thread.getThreadName().startsWith("raft-replies"))
                             .isNotEmpty()
                             .noneMatch(thread -> thread.getLockOwnerId()
-                                    == Thread.currentThread().getId());
+                                    == Thread.currentThread().threadId());
                 }
             } finally {
                 slowForce.complete(null);

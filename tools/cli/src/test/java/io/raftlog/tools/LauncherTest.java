@@ -48,7 +48,7 @@ class LauncherTest {
     void layOut() throws IOException {
         javaHome = folder.resolve("java home");
         script(javaHome.resolve("bin/java"), "for a in \"$@\"; do echo \"$a\"; done");
-        javaVersion("17.0.15");
+        javaVersion("25.0.3");
         dist = folder.resolve("a dist");
         Files.createDirectories(dist.resolve("lib"));
         Files.createFile(dist.resolve("lib/raftlog-cli-0.jar"));
@@ -146,7 +146,7 @@ class LauncherTest {
                 javaHome.resolve("bin/java"),
                 "for each; do shift; [ \"$each\" != -cp ] || each=-version; set -- \"$@\" \"$each\"; done; exec " + java
                         + " \"$@\"");
-        // JDK 17 and 25 warn about a young generation larger than the heap, and then start.
+        // The JVM warns about a young generation larger than the heap, and then starts.
         variables.put("RAFTLOG_JAVA_OPTS", "-Xmx64m -XX:MaxNewSize=128m");
 
         Run run = run(dist.resolve("bin/raftlog"), "consume", "payments");
@@ -183,38 +183,34 @@ class LauncherTest {
     }
 
     @Test
-    void nativeAccessIsEnabledOnNewJavaVersions() throws Exception {
+    void nativeAccessIsEnabled() throws Exception {
         String allowed = "--enable-native-access=ALL-UNNAMED";
-        assertThat(run(dist.resolve("bin/raftlog"), "version").out()).doesNotContain(allowed);
-
-        javaVersion("25.0.1");
 
         assertThat(run(dist.resolve("bin/raftlog"), "version").out()).contains(allowed);
         assertThat(run(dist.resolve("bin/raftlog"), "server", "start").out()).contains(allowed);
     }
 
     @ParameterizedTest
-    @CsvSource({"17, true, false", "21, true, false", "25, false, false", "26, false, true"})
-    void nodesAndConsolesGetTheSameOptionsAsInALocalCluster(int version, boolean gcLocker, boolean finalFields)
+    @CsvSource({"25, false", "26, true"})
+    void nodesAndConsolesGetTheSameOptionsAsInALocalCluster(int version, boolean finalFields)
             throws Exception {
         javaVersion(version + ".0.1");
 
         for (String noun : List.of("server", "console")) {
             String options = run(dist.resolve("bin/raftlog"), noun).out();
             assertThat(options.lines()).containsSequence(JvmOptions.ofServer(version));
-            assertThat(options.contains("GCLocker")).isEqualTo(gcLocker);
             assertThat(options.contains("final-field-mutation")).isEqualTo(finalFields);
         }
     }
 
     @Test
     void anOldJavaIsRefusedByItsVersion() throws Exception {
-        javaVersion("11.0.2");
+        javaVersion("24.0.2");
 
         Run run = run(dist.resolve("bin/raftlog"), "version");
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).contains("Java 17 or newer is needed").contains("11.0.2");
+        assertThat(run.err()).contains("Java 25 or newer is needed").contains("24.0.2");
         assertThat(run(dist.resolve("bin/raftlog"), "server", "start").exitCode())
                 .isEqualTo(DO_NOT_RESTART);
     }

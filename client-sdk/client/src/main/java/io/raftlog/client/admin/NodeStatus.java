@@ -18,7 +18,7 @@ import java.util.OptionalInt;
  * @param clusterLevel the cluster level as far as this node knows; the level determines the formats that nodes write
  * @param newestLevel the highest level that this node supports
  * @param maxHeapBytes the maximum Java heap size
- * @param javaVersion the Java runtime version, such as 17.0.15
+ * @param javaVersion the Java runtime version, such as 25.0.3
  * @param metadataVersion the version of the node's copy of the metadata; lower than the leader's while the node lags
  * @param metadataReplica empty if the node has no replica of the metadata group
  * @param elections the last 256 elections that the node has won since it started, the oldest first

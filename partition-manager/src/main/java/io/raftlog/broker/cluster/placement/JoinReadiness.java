@@ -9,7 +9,7 @@ import java.util.UUID;
 
 /**
  * Decides whether a node can be added to a Raft group: two consecutive checks must find the group open on that node.
- * The group must be open first, because Ratis 3.3.0 cannot open it once its leader is sending to the node. The node
+ * The group must be open first, because Ratis 3.3.1 cannot open it once its leader is sending to the node. The node
  * would then have to be restarted.
  *
  * <p>Confined to one thread.

@@ -15,16 +15,15 @@ public final class JvmOptions {
 
     private JvmOptions() {}
 
-    /** The options of a node or a console on a feature release of Java, such as 17. */
+    /** The options of a node or a console on a feature release of Java, such as 25. */
     public static List<String> ofServer(int javaVersion) {
         return resource("jvm.options")
                 .lines()
                 .filter(line -> !line.isBlank() && !line.startsWith("#"))
                 .map(line -> List.of(line.split(" +")))
                 .filter(row -> javaVersion >= Integer.parseInt(row.get(1)))
-                .filter(row -> row.get(2).equals("-") || javaVersion <= Integer.parseInt(row.get(2)))
-                .filter(row -> !row.contains("optional") || isSupported(row.get(3)))
-                .map(row -> row.get(3))
+                .filter(row -> !row.contains("optional") || isSupported(row.get(2)))
+                .map(row -> row.get(2))
                 .toList();
     }
 

@@ -42,7 +42,7 @@ public final class Exchange {
             "Referrer-Policy", "same-origin",
             "Cache-Control", "no-store");
 
-    private static final String HTMX = "/META-INF/resources/webjars/htmx.org/2.0.8/dist/htmx.min.js";
+    private static final String HTMX = "/META-INF/resources/webjars/htmx.org/2.0.11/dist/htmx.min.js";
     private static final Map<String, String> ASSET_TYPES =
             Map.of("css", "text/css; charset=utf-8", "js", "text/javascript; charset=utf-8", "svg", "image/svg+xml");
 
