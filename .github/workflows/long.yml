@@ -26,13 +26,12 @@ jobs:
 
   shard:
     needs: list
-    name: ${{ matrix.shard }}, JDK ${{ matrix.jdk }}
+    name: ${{ matrix.shard }}
     runs-on: ubuntu-latest
     strategy:
       fail-fast: false
       matrix:
         shard: ${{ fromJSON(needs.list.outputs.shards) }}
-        jdk: [17, 25]
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
@@ -41,7 +40,11 @@ jobs:
       - uses: actions/setup-java@dded0888837ed1f317902acf8a20df0ad188d165 # v5.0.0
         with:
           distribution: temurin
-          java-version: ${{ matrix.jdk }}
+          java-version: 25
+      - run: .ci/maven "$RUNNER_TEMP/maven" >> "$GITHUB_PATH"
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
+        with:
+          node-version: 26
       # A shard that outgrows this timeout must be split.
       - run: sudo env "PATH=$PATH" "HOME=$HOME" "JAVA_HOME=$JAVA_HOME" .ci/shard "$SHARD"
         timeout-minutes: 30
@@ -52,7 +55,7 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
-          name: ${{ matrix.shard }}-jdk-${{ matrix.jdk }}
+          name: ${{ matrix.shard }}
           path: |
             **/target/surefire-reports
             chaos-tests/fuzz/target/fuzz/**/findings.txt

@@ -20,8 +20,8 @@ jobs:
     permissions:
       contents: write
     container:
-      # The image is made of the packages of the system that builds it. The checks need namespaces and mounts.
-      image: debian:bookworm
+      # The checks need namespaces and mounts.
+      image: debian:trixie
       options: --privileged
     env:
       PROJECT_URL: ${{ github.server_url }}/${{ github.repository }}
@@ -30,12 +30,13 @@ jobs:
     steps:
       - run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates curl debootstrap gh git gnupg iproute2 jq maven \
-            openjdk-17-jdk-headless skopeo
+          apt-get install -y --no-install-recommends ca-certificates curl debootstrap gh git gnupg iproute2 jq \
+            openjdk-25-jdk-headless skopeo
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/maven "$RUNNER_TEMP/maven" >> "$GITHUB_PATH"
       - run: tools/release/build
       - run: tools/release/check
       - run: |
