@@ -22,6 +22,7 @@
   <properties>
     <!-- docs/reference/kafka.md names these versions. -->
     <debezium.version>3.8.0.Final</debezium.version>
+    <!-- The latest connector for Kafka is built for Flink 2.2. -->
     <flink.version>2.2.1</flink.version>
     <flink.kafka.version>5.0.0-2.2</flink.kafka.version>
     <spark.version>4.3.0</spark.version>

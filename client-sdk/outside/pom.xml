@@ -12,7 +12,7 @@
   <modules>
     <module>plain</module>
     <module>grpc-1.60</module>
-    <module>grpc-1.85</module>
+    <module>grpc-1.86</module>
     <module>spring-boot-3.5</module>
     <module>spring-boot-4.1</module>
     <module>spring-boot-4.2</module>

@@ -7,7 +7,7 @@
     <artifactId>outside</artifactId>
     <version>1</version>
   </parent>
-  <artifactId>outside-grpc-1.85</artifactId>
+  <artifactId>outside-grpc-1.86</artifactId>
   <description>Has a recent gRPC, with Netty 4.2 and protobuf 3.25.</description>
 
   <properties>
@@ -18,22 +18,22 @@
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-protobuf</artifactId>
-      <version>1.85.1</version>
+      <version>1.86.0</version>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-stub</artifactId>
-      <version>1.85.1</version>
+      <version>1.86.0</version>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
-      <version>1.85.1</version>
+      <version>1.86.0</version>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-services</artifactId>
-      <version>1.85.1</version>
+      <version>1.86.0</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
