@@ -159,22 +159,19 @@ public final class MetadataCodec {
 
     public static ByteBuffer encodeReply(MetadataReply reply) {
         Reply.Builder builder = Reply.newBuilder();
-        if (reply instanceof MetadataReply.Done done) {
-            builder.setDone(Done.newBuilder().setVersion(done.version()));
-        } else if (reply instanceof MetadataReply.ProducerIds ids) {
-            builder.setProducerIds(
-                    ProducerIds.newBuilder().setFirst(ids.first()).setEnd(ids.end()));
-        } else if (reply instanceof MetadataReply.GroupLogEnd end) {
-            builder.setGroupLogEnd(GroupLogEnd.newBuilder().setOffset(end.offset()));
-        } else if (reply instanceof MetadataReply.Transactions transactions) {
-            builder.setTransactions(TransactionReplies.newBuilder()
-                    .addAllReplies(transactions.replies().stream()
-                            .map(MetadataCodec::encode)
-                            .toList()));
-        } else if (reply instanceof MetadataReply.Refused refused) {
-            builder.setRefused(encode(refused.refusal()));
-        } else {
-            throw new AssertionError(reply);
+        switch (reply) {
+            case MetadataReply.Done done -> builder.setDone(Done.newBuilder().setVersion(done.version()));
+            case MetadataReply.ProducerIds ids ->
+                builder.setProducerIds(
+                        ProducerIds.newBuilder().setFirst(ids.first()).setEnd(ids.end()));
+            case MetadataReply.GroupLogEnd end ->
+                builder.setGroupLogEnd(GroupLogEnd.newBuilder().setOffset(end.offset()));
+            case MetadataReply.Transactions transactions ->
+                builder.setTransactions(TransactionReplies.newBuilder()
+                        .addAllReplies(transactions.replies().stream()
+                                .map(MetadataCodec::encode)
+                                .toList()));
+            case MetadataReply.Refused refused -> builder.setRefused(encode(refused.refusal()));
         }
         return builder.build().toByteString().asReadOnlyByteBuffer();
     }

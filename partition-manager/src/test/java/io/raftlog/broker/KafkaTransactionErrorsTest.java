@@ -54,7 +54,7 @@ class KafkaTransactionErrorsTest {
     private static Path folder;
 
     /** The request versions of a transaction protocol. */
-    private enum Protocol {
+    enum Protocol {
         /** The original transaction protocol (KIP-98). */
         V1(11, 4),
         /** The protocol with an epoch bump after each transaction (KIP-890). */

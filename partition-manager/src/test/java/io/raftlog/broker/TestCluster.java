@@ -219,7 +219,7 @@ public final class TestCluster implements AutoCloseable {
                     .isTrue();
             stop(stopped);
             launch(stopped);
-            remaining.remove(stopped);
+            remaining.remove(/* element */ stopped);
         }
     }
 

@@ -83,39 +83,36 @@ class AccessProperties {
         List<ScramCredential> password =
                 List.of(AccessCommands.credential(ScramMechanism.SCRAM_SHA_256, "p" + random.nextInt(9)));
         List<Acl> add = acls(random);
-        switch (random.nextInt(8)) {
+        return switch (random.nextInt(8)) {
             case 0, 1 -> {
                 if (model.users().putIfAbsent(user, password) == null) {
                     model.acls().addAll(add);
                 }
-                return commands.createUser(user, password, add);
+                yield commands.createUser(user, password, add);
             }
             case 2 -> {
                 if (model.users().remove(user) != null) {
                     model.acls().removeIf(acl -> acl.principal().equals("User:" + user) && !acl.denies());
                 }
-                return commands.deleteUser(user);
+                yield commands.deleteUser(user);
             }
             case 3 -> {
                 model.users().replace(user, password);
-                return commands.alterUser(user, password, random.nextBoolean());
+                yield commands.alterUser(user, password, random.nextBoolean());
             }
-            case 4 -> {
-                return commands.limitWrites(new QuotaEntity(user, null), random.nextInt(3));
-            }
-            case 5 -> {
-                return Commands.recover(Recover.newBuilder()
+            case 4 -> commands.limitWrites(new QuotaEntity(user, null), random.nextInt(3));
+            case 5 ->
+                Commands.recover(Recover.newBuilder()
                         .setVersion(image.version())
                         .setMetadataLost(true)
                         .build());
-            }
             default -> {
                 List<Acl> remove = acls(random);
                 remove.forEach(model.acls()::remove);
                 model.acls().addAll(add);
-                return commands.alterAcls(add, remove);
+                yield commands.alterAcls(add, remove);
             }
-        }
+        };
     }
 
     private static List<Acl> acls(Random random) {

@@ -26,16 +26,14 @@ final class MetadataReplayer implements RecordedLog.Replica {
             return "invalid"; // A follower does not append such an entry.
         }
         MetadataReply reply = state.apply(decoded);
-        if (reply instanceof MetadataReply.Done done) {
-            return "version=" + done.version();
-        } else if (reply instanceof MetadataReply.ProducerIds ids) {
-            return "ids=" + ids.first() + ".." + ids.end();
-        } else if (reply instanceof MetadataReply.GroupLogEnd end) {
-            return "end=" + end.offset();
-        } else if (reply instanceof MetadataReply.Transactions all) {
-            return all.replies().stream().map(MetadataReplayer::text).collect(Collectors.joining(",", "[", "]"));
-        }
-        return ((MetadataReply.Refused) reply).refusal().code().label();
+        return switch (reply) {
+            case MetadataReply.Done done -> "version=" + done.version();
+            case MetadataReply.ProducerIds ids -> "ids=" + ids.first() + ".." + ids.end();
+            case MetadataReply.GroupLogEnd end -> "end=" + end.offset();
+            case MetadataReply.Transactions all ->
+                all.replies().stream().map(MetadataReplayer::text).collect(Collectors.joining(",", "[", "]"));
+            default -> ((MetadataReply.Refused) reply).refusal().code().label();
+        };
     }
 
     private static String text(TransactionReply reply) {

@@ -380,7 +380,7 @@ class RecoveryPlanProperties {
             for (ReplicaSurvey.Builder replica : changed.getReplicasBuilderList()) {
                 if (replica.getPartition().equals(PartitionIds.toProto(id))) {
                     List<Integer> others = new ArrayList<>(replica.getVotersList());
-                    others.remove(nodeId);
+                    others.remove(/* element */ nodeId);
                     replica.setLastTerm(1).setLastIndex(0).clearVoters().addAllVoters(others);
                 }
             }
@@ -506,7 +506,7 @@ class RecoveryPlanProperties {
             if (returning.isEmpty()) {
                 return;
             }
-            int nodeId = returning.remove(0);
+            int nodeId = returning.removeFirst();
             Command registration = MetadataFixture.registration(nodeId, new UUID(1, nodeId), 9400, 9500 + nodeId);
             world.metadata.accept(registration);
             world.metadata.accept(Commands.metadataReplicaRemoved(nodeId));

@@ -51,7 +51,7 @@ public record CompactionPolicy(long deleteRetentionMs, long minLagMs, long maxLa
         if (cleanable.isEmpty()) {
             return Optional.empty();
         }
-        long endOffset = cleanable.get(cleanable.size() - 1).nextOffset();
+        long endOffset = cleanable.getLast().nextOffset();
         List<SegmentInfo> dirty = cleanable.stream()
                 .filter(segment -> segment.nextOffset() > progress.firstDirtyOffset())
                 .toList();

@@ -59,7 +59,7 @@ public record IntactBatches(ByteBuffer batches, long firstDirtyOffset, long remo
                         .or(() -> SegmentFiles.baseOfSwap(name))
                         .map(base -> new LogFile(new SegmentFiles(directory, base), directory.resolve(name)))
                         .stream())
-                .sorted(Comparator.comparing((LogFile file) -> !file.isSwap()).thenComparing(LogFile::baseOffset))
+                .sorted(Comparator.comparing((LogFile file) -> !file.isSwap()).thenComparingLong(LogFile::baseOffset))
                 .toList();
         long floor = all.stream()
                 .mapToLong(LogFile::baseOffset)

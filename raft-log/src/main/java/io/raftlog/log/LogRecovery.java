@@ -91,13 +91,13 @@ final class LogRecovery {
                 requireDurable(new SegmentFiles(directory, 0), new Boundary(0, 0));
                 segments.add(newSegment(disk, new SegmentFiles(directory, 0), settings));
             } else {
-                openLast(new SegmentFiles(directory, bases.get(bases.size() - 1)), names);
+                openLast(new SegmentFiles(directory, bases.getLast()), names);
             }
             disk.syncDirectory(directory);
             if (first.isEmpty()) {
                 firstSegment.write(segments.get(0).baseOffset());
             }
-            return new LogView(segments, segments.get(segments.size() - 1).sizeBytes(), endOffset, 0);
+            return new LogView(segments, segments.getLast().sizeBytes(), endOffset, 0);
         } catch (IOException | RuntimeException e) {
             for (Segment segment : segments) {
                 segment.release();
@@ -307,7 +307,7 @@ final class LogRecovery {
             throw e;
         }
         List<Damage> damage = last.condition().damage();
-        if (!damage.isEmpty() && damage.get(damage.size() - 1).endPosition() == last.sizeBytes() && tailCut == null) {
+        if (!damage.isEmpty() && damage.getLast().endPosition() == last.sizeBytes() && tailCut == null) {
             // Only a successor can tell where a segment ends whose last batches are damaged.
             last.saveIndexes(disk);
             disk.syncDirectory(directory);
@@ -387,7 +387,7 @@ final class LogRecovery {
         requireDurable(files, scan.reached());
         Optional<SegmentIndexes> kept = rebuild.damage().isEmpty() ? Optional.empty() : load(files, size, names);
         if (kept.isPresent()) {
-            int intactFrom = rebuild.damage().get(rebuild.damage().size() - 1).endPosition();
+            int intactFrom = rebuild.damage().getLast().endPosition();
             truncate(kept.get(), file, files, intactFrom, bytes);
         }
         return segmentOf(files, file, bytes, rebuild, kept);

@@ -26,7 +26,7 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
     }
 
     Segment active() {
-        return segments.get(segments.size() - 1);
+        return segments.getLast();
     }
 
     boolean isActive(Segment segment) {

@@ -199,7 +199,7 @@ public final class LogMaintainer {
             return;
         }
         List<SegmentInfo> segments = log().segments();
-        SegmentInfo active = segments.get(segments.size() - 1);
+        SegmentInfo active = segments.getLast();
         boolean requested = requestedUpTo > active.baseOffset();
         if ((requested || current.shouldRoll(active, nowMs) || isPastLocalRetention(segments, nowMs))
                 && mayRoll(active, requested || current.compaction().isPresent())) {
@@ -233,7 +233,7 @@ public final class LogMaintainer {
     private boolean isPastLocalRetention(List<SegmentInfo> segments, long nowMs) {
         return tiering().mode() == TieringPolicy.Mode.ON
                 && tiering().localStartOffset(segments, nowMs)
-                        > segments.get(segments.size() - 1).baseOffset();
+                        > segments.getLast().baseOffset();
     }
 
     /** See {@link RetentionPolicy#percentUsed}; 0 if the log has no retention. */
@@ -314,7 +314,7 @@ public final class LogMaintainer {
     public void compactWithoutDelay() throws IOException {
         requestedUpTo = machine.highWatermark().offset();
         List<SegmentInfo> segments = log().segments();
-        if (mayRoll(segments.get(segments.size() - 1), true)) {
+        if (mayRoll(segments.getLast(), true)) {
             log().roll();
         }
         if (machine.leaderTerm() != 0 && emptyEntry.isDone()) {

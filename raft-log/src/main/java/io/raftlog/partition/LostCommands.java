@@ -112,7 +112,7 @@ public final class LostCommands {
                 if (batch.baseOffset() != offset || isEmptiedMarker(batch)) {
                     end = batch.nextOffset();
                 }
-                if (epochs.isEmpty() || epochs.get(epochs.size() - 1).epoch() != batch.leaderEpoch()) {
+                if (epochs.isEmpty() || epochs.getLast().epoch() != batch.leaderEpoch()) {
                     epochs.add(new EpochStart(batch.leaderEpoch(), offset));
                 }
                 offset = batch.nextOffset();
@@ -125,13 +125,12 @@ public final class LostCommands {
         }
         Comparator<EpochStart> byEpoch = Comparator.comparingInt(EpochStart::epoch);
         long lastEpoch = !epochs.isEmpty() && Comparators.isInOrder(epochs, byEpoch)
-                ? epochs.get(epochs.size() - 1).epoch()
+                ? epochs.getLast().epoch()
                 : 1;
         epochs.removeIf(epoch -> epoch.startOffset() >= nextOffset);
         // No CRC covers an epoch. If one is out of order, it is unknown which is wrong, and none is kept.
         boolean ordered = !epochs.isEmpty() && Comparators.isInOrder(epochs, byEpoch);
-        long term = Math.max(
-                before.applied().term(), ordered ? epochs.get(epochs.size() - 1).epoch() : 1);
+        long term = Math.max(before.applied().term(), ordered ? epochs.getLast().epoch() : 1);
         var checkpoint = new PartitionCheckpoint(
                 new EntryPosition(term, before.applied().index() + SKIPPED_ENTRIES),
                 nextOffset,

@@ -343,7 +343,7 @@ final class PartitionState {
     }
 
     private void beginEpoch(int epoch) {
-        if (epochs.isEmpty() || epochs.get(epochs.size() - 1).epoch() != epoch) {
+        if (epochs.isEmpty() || epochs.getLast().epoch() != epoch) {
             epochs.add(new EpochStart(epoch, nextOffset));
             forgetEpochsBelowStart();
         }

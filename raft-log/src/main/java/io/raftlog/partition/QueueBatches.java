@@ -180,7 +180,7 @@ public final class QueueBatches implements QueueReader {
                 runs.add(new Run(record.offset(), record.offset() + 1));
             }
         }
-        return runs;
+        return List.copyOf(runs);
     }
 
     @Override

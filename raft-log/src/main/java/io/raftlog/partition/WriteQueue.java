@@ -248,6 +248,6 @@ final class WriteQueue {
     }
 
     private static long endOf(List<Pending> group) {
-        return Objects.requireNonNull(group.get(group.size() - 1).command()).nextOffset();
+        return Objects.requireNonNull(group.getLast().command()).nextOffset();
     }
 }

@@ -92,9 +92,9 @@ class SlotPoolProperties {
         return scope.stream()
                 .filter(slot -> addressIsFull ? !slot.busy : open.size() == LIMIT)
                 .min(Comparator.<Model, Boolean>comparing(slot -> slot.used || isNew.test(slot))
-                        .thenComparing(slot -> -count(open, slot.address))
+                        .thenComparingLong(slot -> -count(open, slot.address))
                         .thenComparing(slot -> slot.busy || (!slot.used && isNew.test(slot)))
-                        .thenComparing(slot -> slot.activeAt));
+                        .thenComparingLong(slot -> slot.activeAt));
     }
 
     private static long unusedAfter(List<Model> open, Model slot) {

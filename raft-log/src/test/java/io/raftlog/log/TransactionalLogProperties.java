@@ -412,7 +412,7 @@ class TransactionalLogProperties {
             for (long next = log.startOffset(); next < lastStableOffset(); ) {
                 CommittedBatches read = log.findCommitted(next, lastStableOffset(), random.nextInt(1, 1_000));
                 Queue<AbortedTransaction> ahead =
-                        new PriorityQueue<>(Comparator.comparing(AbortedTransaction::firstOffset));
+                        new PriorityQueue<>(Comparator.comparingLong(AbortedTransaction::firstOffset));
                 ahead.addAll(read.aborted());
                 Set<Long> skipped = new HashSet<>();
                 for (RecordBatch batch : RecordBatches.in(read.batches().read())) {

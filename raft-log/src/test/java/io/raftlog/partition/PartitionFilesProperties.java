@@ -22,7 +22,7 @@ import net.jqwik.api.lifecycle.BeforeTry;
 
 class PartitionFilesProperties {
     private static final Path DIRECTORY = Path.of("/partition");
-    private static final int END = 12;
+    static final int END = 12;
     private static final int TERM = 1;
 
     private SimulatedDisk disk = new SimulatedDisk();

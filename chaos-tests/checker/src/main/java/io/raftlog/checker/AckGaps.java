@@ -78,7 +78,7 @@ final class AckGaps {
                 .findFirst()
                 .filter(request -> request.begin() < first.time())
                 .ifPresent(request -> listener.gap(request.invoke(), first, request.begin(), first.time()));
-        Event last = acknowledged.get(acknowledged.size() - 1);
+        Event last = acknowledged.getLast();
         trailingGap(last.time(), Optional.of(last), listener);
     }
 

@@ -56,7 +56,7 @@ final class OrderBetweenPolls implements Detector {
             return Optional.empty();
         }
         Optional<ReadPositions.Position> last = positions.position(poll, partition.key());
-        positions.advance(poll, partition.key(), ordered.get(ordered.size() - 1));
+        positions.advance(poll, partition.key(), ordered.getLast());
         return last.flatMap(position -> finding(partition, poll, position, ordered.get(0)));
     }
 

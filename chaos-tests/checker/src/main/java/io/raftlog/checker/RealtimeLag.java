@@ -218,7 +218,7 @@ final class RealtimeLag implements Detector {
         }
 
         private static Read last(List<Read> reads) {
-            return reads.get(reads.size() - 1);
+            return reads.getLast();
         }
 
         private Finding finding(String position, Observation observation, Operation poll) {

@@ -148,6 +148,6 @@ final class TopicRegister {
         var ids = new ArrayList<Optional<String>>();
         unclaimedIds.forEach(seen -> ids.add(Optional.of(seen)));
         ids.add(Optional.of(UNKNOWN_ID));
-        return ids;
+        return List.copyOf(ids);
     }
 }

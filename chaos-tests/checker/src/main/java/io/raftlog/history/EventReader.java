@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -239,7 +240,7 @@ final class EventReader {
             in.nextToken();
             expect(JsonToken.END_ARRAY, "the end of [offset,value]");
         }
-        return reads;
+        return List.copyOf(reads);
     }
 
     private Map<String, OptionalLong> offsets() throws IOException {
@@ -274,14 +275,12 @@ final class EventReader {
             expect(JsonToken.VALUE_STRING, "a key, as \"orders/0\"");
             list.add(key(in.getText()));
         }
-        return list;
+        return List.copyOf(list);
     }
 
     private Map<String, Optional<String>> topics() throws IOException {
-        switch (in.currentToken()) {
-            case VALUE_STRING -> {
-                return Map.of(in.getText(), Optional.empty());
-            }
+        return switch (in.currentToken()) {
+            case VALUE_STRING -> Map.of(in.getText(), Optional.empty());
             case START_ARRAY -> {
                 in.nextToken();
                 expect(JsonToken.VALUE_STRING, "the name of a topic");
@@ -291,7 +290,7 @@ final class EventReader {
                     in.nextToken();
                 }
                 expect(JsonToken.END_ARRAY, "the end of [name,id]");
-                return Map.of(name, id);
+                yield Map.of(name, id);
             }
             default -> {
                 expect(JsonToken.START_OBJECT, "a topic, as {name:id}, [name,id] or its name");
@@ -301,9 +300,9 @@ final class EventReader {
                     in.nextToken();
                     topics.put(name, id());
                 }
-                return topics;
+                yield Collections.unmodifiableMap(topics);
             }
-        }
+        };
     }
 
     private Optional<String> id() throws IOException {

@@ -87,56 +87,60 @@ public final class EventWriter {
     }
 
     private static void write(JsonGenerator out, EventPayload payload) throws IOException {
-        if (payload instanceof EventPayload.Steps steps) {
-            out.writeStartArray();
-            for (MicroOp step : steps.steps()) {
-                write(out, step);
-            }
-            out.writeEndArray();
-        } else if (payload instanceof EventPayload.Offsets offsets) {
-            out.writeStartObject();
-            for (Map.Entry<String, OptionalLong> offset : offsets.offsets().entrySet()) {
-                out.writeFieldName(offset.getKey());
-                if (offset.getValue().isPresent()) {
-                    out.writeNumber(offset.getValue().getAsLong());
-                } else {
-                    out.writeNull();
+        switch (payload) {
+            case EventPayload.Steps steps -> {
+                out.writeStartArray();
+                for (MicroOp step : steps.steps()) {
+                    write(out, step);
                 }
+                out.writeEndArray();
             }
-            out.writeEndObject();
-        } else if (payload instanceof EventPayload.Keys keys) {
-            out.writeObject(keys.keys());
-        } else if (payload instanceof EventPayload.Topics topics) {
-            out.writeStartObject();
-            for (Map.Entry<String, Optional<String>> topic : topics.ids().entrySet()) {
-                out.writeStringField(topic.getKey(), topic.getValue().orElse(null));
+            case EventPayload.Offsets offsets -> {
+                out.writeStartObject();
+                for (Map.Entry<String, OptionalLong> offset : offsets.offsets().entrySet()) {
+                    out.writeFieldName(offset.getKey());
+                    if (offset.getValue().isPresent()) {
+                        out.writeNumber(offset.getValue().getAsLong());
+                    } else {
+                        out.writeNull();
+                    }
+                }
+                out.writeEndObject();
             }
-            out.writeEndObject();
-        } else if (payload instanceof EventPayload.Other other) {
-            out.writeObject(other.json());
-        } else {
-            out.writeNull();
+            case EventPayload.Keys keys -> out.writeObject(keys.keys());
+            case EventPayload.Topics topics -> {
+                out.writeStartObject();
+                for (Map.Entry<String, Optional<String>> topic : topics.ids().entrySet()) {
+                    out.writeStringField(topic.getKey(), topic.getValue().orElse(null));
+                }
+                out.writeEndObject();
+            }
+            case EventPayload.Other other -> out.writeObject(other.json());
+            default -> out.writeNull();
         }
     }
 
     private static void write(JsonGenerator out, MicroOp step) throws IOException {
         out.writeStartArray();
-        if (step instanceof MicroOp.Send send) {
-            out.writeString("s");
-            out.writeString(send.key());
-            write(out, send.value());
-        } else if (step instanceof MicroOp.Sent sent) {
-            out.writeString("s");
-            out.writeString(sent.key());
-            out.writeStartArray();
-            out.writeNumber(sent.offset());
-            write(out, sent.value());
-            out.writeEndArray();
-        } else if (step instanceof MicroOp.Polled polled) {
-            out.writeString("p");
-            write(out, polled.reads());
-        } else {
-            out.writeString("p");
+        switch (step) {
+            case MicroOp.Send send -> {
+                out.writeString("s");
+                out.writeString(send.key());
+                write(out, send.value());
+            }
+            case MicroOp.Sent sent -> {
+                out.writeString("s");
+                out.writeString(sent.key());
+                out.writeStartArray();
+                out.writeNumber(sent.offset());
+                write(out, sent.value());
+                out.writeEndArray();
+            }
+            case MicroOp.Polled polled -> {
+                out.writeString("p");
+                write(out, polled.reads());
+            }
+            default -> out.writeString("p");
         }
         out.writeEndArray();
     }
@@ -157,14 +161,11 @@ public final class EventWriter {
     }
 
     private static void write(JsonGenerator out, Value value) throws IOException {
-        if (value instanceof Value.Whole whole) {
-            out.writeNumber(whole.number());
-        } else if (value instanceof Value.Fraction fraction) {
-            out.writeNumber(fraction.number());
-        } else if (value instanceof Value.Text text) {
-            out.writeString(text.text());
-        } else {
-            out.writeNull();
+        switch (value) {
+            case Value.Whole whole -> out.writeNumber(whole.number());
+            case Value.Fraction fraction -> out.writeNumber(fraction.number());
+            case Value.Text text -> out.writeString(text.text());
+            default -> out.writeNull();
         }
     }
 }

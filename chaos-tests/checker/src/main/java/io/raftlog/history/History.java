@@ -40,7 +40,7 @@ public final class History {
 
     /** The time of the last event; 0 for an empty history. */
     public long lastTime() {
-        return events.isEmpty() ? 0 : events.get(events.size() - 1).time();
+        return events.isEmpty() ? 0 : events.getLast().time();
     }
 
     @Override
@@ -75,7 +75,7 @@ public final class History {
         /** @throws IllegalArgumentException if the event is inconsistent with the events so far; it is not added */
         public Builder add(Event event) {
             if (!events.isEmpty()) {
-                Event before = events.get(events.size() - 1);
+                Event before = events.getLast();
                 require(event.index() > before.index(), event, "its index is not above that of the event before it");
                 sorted &= event.time() >= before.time();
             }

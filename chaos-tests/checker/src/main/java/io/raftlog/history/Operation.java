@@ -144,6 +144,6 @@ public record Operation(Event invoke, @Nullable Event completion) {
                 writes.add(write);
             }
         }
-        return writes;
+        return List.copyOf(writes);
     }
 }

@@ -25,28 +25,25 @@ final class PlainJson {
      * represent.
      */
     static Object copy(Object json) {
-        if (json instanceof Map<?, ?> map) {
-            var copy = new LinkedHashMap<String, @Nullable Object>();
-            map.forEach((name, element) -> copy.put((String) name, element == null ? null : copy(element)));
-            return Collections.unmodifiableMap(copy);
-        } else if (json instanceof Iterable<?> list) {
-            var copy = new ArrayList<@Nullable Object>();
-            list.forEach(element -> copy.add(element == null ? null : copy(element)));
-            return Collections.unmodifiableList(copy);
-        } else if (json instanceof Integer || json instanceof Short || json instanceof Byte) {
-            return ((Number) json).longValue();
-        } else if (json instanceof Double || json instanceof Float) {
-            // Convert to BigDecimal, as the parser does, so that the value is equal after a round trip.
-            return new BigDecimal(json.toString());
-        } else if (json instanceof BigDecimal decimal) {
-            return decimal.stripTrailingZeros();
-        } else if (json instanceof String
-                || json instanceof Long
-                || json instanceof BigInteger
-                || json instanceof Boolean) {
-            return json;
-        }
-        throw new IllegalArgumentException(json.getClass() + " is not JSON");
+        return switch (json) {
+            case Map<?, ?> map -> {
+                var copy = new LinkedHashMap<String, @Nullable Object>();
+                map.forEach((name, element) -> copy.put((String) name, element == null ? null : copy(element)));
+                yield Collections.unmodifiableMap(copy);
+            }
+            case Iterable<?> list -> {
+                var copy = new ArrayList<@Nullable Object>();
+                list.forEach(element -> copy.add(element == null ? null : copy(element)));
+                yield Collections.unmodifiableList(copy);
+            }
+            case Integer _, Short _, Byte _ -> ((Number) json).longValue();
+            case Double _, Float _ ->
+                // Convert to BigDecimal, as the parser does, so that the value is equal after a round trip.
+                new BigDecimal(json.toString());
+            case BigDecimal decimal -> decimal.stripTrailingZeros();
+            case String _, Long _, BigInteger _, Boolean _ -> json;
+            default -> throw new IllegalArgumentException(json.getClass() + " is not JSON");
+        };
     }
 
     /** Reads the value that begins at the current token, which must not be {@code null}. */

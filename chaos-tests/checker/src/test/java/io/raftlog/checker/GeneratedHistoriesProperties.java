@@ -32,7 +32,7 @@ class GeneratedHistoriesProperties {
     }
 
     /** A corruption of a correct history, and the anomaly that the checker must report. */
-    private enum Corruption {
+    enum Corruption {
         LAST_ACKNOWLEDGED_RECORD_LOST(Anomaly.LOST_ACKED) {
             @Override
             History apply(History history, Random random) {

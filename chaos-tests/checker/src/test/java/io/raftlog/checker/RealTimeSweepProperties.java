@@ -24,7 +24,7 @@ import net.jqwik.api.statistics.Statistics;
  */
 class RealTimeSweepProperties {
     /** An append at {@code offset}, or an end offset query that returns {@code offset}. */
-    private record Call(boolean append, long offset, long begin, long length, boolean returned) {
+    record Call(boolean append, long offset, long begin, long length, boolean returned) {
         Effect effect(int number) {
             String function = append ? "send" : "end";
             Event invoke = event(2L * number, begin, EventType.INVOKE, function);

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs Kafka Connect with one distributed worker and exactly-once source connectors. */
 @LongRunning("a Connect worker that is killed and restarted")
 @RaftlogCluster(nodes = 4)
+@SuppressWarnings("InlineFormatString") // A long template reads better with a name.
 class KafkaConnectTest {
     private static final String SINK = """
             {"name": "copy", "config": {

@@ -258,7 +258,7 @@ class MirrorHowToTest {
                     lags.put(input.partition(), consumer.currentLag(input).orElse(1));
                 }
             } catch (InterruptException stopped) {
-                var unused = Thread.interrupted();
+                var _ = Thread.interrupted();
             } finally {
                 producer.close(Duration.ZERO);
                 consumer.close(CloseOptions.timeout(Duration.ZERO));

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @LongRunning("hundreds of megabytes of programs, and about a minute for each")
 @RaftlogCluster(nodes = 4)
+@SuppressWarnings("InlineFormatString") // A long template reads better with a name.
 class RealProgramsTest {
     /**
      * The Debezium connector. Its {@code topic.creation.*} settings are the example in Debezium's manual. Each record's

@@ -22,6 +22,7 @@ import java.util.TreeSet;
  *
  * <p>Confined to one thread.
  */
+@SuppressWarnings("InlineFormatString") // A long template reads better with a name.
 final class Alerts {
     private static final Path PROGRAMS = Repository.ROOT.resolve("tools/cli/target/prometheus");
     private static final Duration TIMEOUT = Duration.ofMinutes(10);

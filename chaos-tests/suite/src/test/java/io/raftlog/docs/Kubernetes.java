@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Confined to one thread. Pods change only during {@link #await}.
  */
+@SuppressWarnings("InlineFormatString") // A long template reads better with a name.
 final class Kubernetes {
     static final String NAMESPACE = "shop";
 

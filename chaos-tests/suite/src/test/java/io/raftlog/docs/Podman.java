@@ -16,6 +16,7 @@ import java.util.Map;
  *
  * <p>Confined to one thread.
  */
+@SuppressWarnings("InlineFormatString") // A long template reads better with a name.
 final class Podman {
     static final String IMAGE = "raftlog:" + Version.current();
 

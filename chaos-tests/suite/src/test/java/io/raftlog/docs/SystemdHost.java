@@ -12,6 +12,7 @@ import java.nio.file.Path;
  *
  * <p>Confined to one thread.
  */
+@SuppressWarnings("InlineFormatString") // A long template reads better with a name.
 final class SystemdHost {
     private static final Path DEBIAN = Repository.ROOT.resolve("target/debian");
 

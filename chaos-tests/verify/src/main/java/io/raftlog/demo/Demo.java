@@ -1,5 +1,7 @@
 package io.raftlog.demo;
 
+import com.google.errorprone.annotations.FormatMethod;
+import com.google.errorprone.annotations.FormatString;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.Topic;
@@ -237,7 +239,8 @@ public final class Demo {
                 .collect(Collectors.joining(" · "));
     }
 
-    private void step(String what, String format, Object... arguments) {
+    @FormatMethod
+    private void step(String what, @FormatString String format, Object... arguments) {
         progress.accept(String.format(Locale.ROOT, "  %-9s ", what) + String.format(Locale.ROOT, format, arguments));
     }
 

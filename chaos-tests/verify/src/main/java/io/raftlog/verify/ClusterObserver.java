@@ -106,7 +106,7 @@ final class ClusterObserver implements ClusterHealth {
         if (idle && workload.copiers() > 0) {
             problems.addAll(unfinishedTransactions());
         }
-        return problems;
+        return List.copyOf(problems);
     }
 
     /**

@@ -57,7 +57,7 @@ public final class FaultSchedule implements Iterator<PlannedFault> {
             round.addAll(kinds);
             Collections.shuffle(round, random);
         }
-        FaultKind kind = round.remove(round.size() - 1);
+        FaultKind kind = round.removeLast();
         PlannedFault planned = new PlannedFault(
                 kind,
                 TARGETS.get(random.nextInt(TARGETS.size())),

@@ -124,7 +124,10 @@ record ReplicaComparison(int partitions, long bytes, List<String> differences) {
     }
 
     private static void skipBatchesBelow(long offset, InputStream log) throws IOException {
-        while (offset > 0) {
+        if (offset <= 0) {
+            return;
+        }
+        while (true) {
             ByteBuffer start = peek(log);
             if (start.remaining() < LENGTH_END || start.getLong(0) >= offset) {
                 return;

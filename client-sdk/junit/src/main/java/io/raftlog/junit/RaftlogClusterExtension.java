@@ -2,6 +2,7 @@ package io.raftlog.junit;
 
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -115,9 +116,10 @@ final class RaftlogClusterExtension
      * closes them after the last test.
      */
     private static Clusters resetting(ExtensionContext context) {
-        return context.getRoot()
+        // JUnit 5 lacks computeIfAbsent, which replaces this method in JUnit 6.
+        return Objects.requireNonNull(context.getRoot()
                 .getStore(NAMESPACE)
-                .getOrComputeIfAbsent(Clusters.class, key -> Clusters.resetting(), Clusters.class);
+                .getOrComputeIfAbsent(Clusters.class, key -> Clusters.resetting(), Clusters.class));
     }
 
     private static Optional<RaftlogCluster> annotation(ExtensionContext context) {

@@ -1,5 +1,5 @@
 /**
- * A JUnit 5 extension that runs tests of applications against a cluster of real nodes: {@link
+ * A JUnit extension that runs tests of applications against a cluster of real nodes: {@link
  * io.raftlog.junit.RaftlogCluster} on a test class, with a client and a {@link io.raftlog.junit.ClusterControl} as
  * parameters.
  */

@@ -36,31 +36,26 @@ record Action(Operation operation, ResourceType type, String name, Scope scope) 
     static Optional<Action> of(Permission permission, MetadataImage image) {
         Operation operation = Operation.valueOf(permission.operation().name());
         Resource resource = permission.resource();
-        if (resource instanceof Resource.TopicId topic) {
-            return image.topic(topic.id()).map(known -> of(operation, ResourceType.TOPIC, known.name()));
-        } else if (resource instanceof Resource.Topic topic) {
-            return Optional.of(of(operation, ResourceType.TOPIC, topic.name()));
-        } else if (resource instanceof Resource.Group group) {
-            return Optional.of(of(operation, ResourceType.GROUP, group.id()));
-        } else if (resource instanceof Resource.OffsetReset reset) {
-            return Optional.of(of(operation, ResourceType.GROUP, reset.groupId()));
-        } else if (resource instanceof Resource.TransactionalId transactional) {
-            return Optional.of(of(operation, ResourceType.TRANSACTIONAL_ID, transactional.id()));
-        } else if (resource instanceof Resource.Records records) {
-            return of(new Permission(permission.operation(), records.topic()), image)
-                    .map(topic -> new Action(operation, ResourceType.TOPIC, topic.name(), Scope.RECORDS));
-        } else if (resource instanceof Resource.AnyTopic) {
-            return Optional.of(new Action(operation, ResourceType.TOPIC, Acl.WILDCARD, Scope.ANY));
-        } else if (resource instanceof Resource.AllTopics) {
-            return Optional.of(new Action(operation, ResourceType.TOPIC, Acl.WILDCARD, Scope.ALL));
-        } else if (resource instanceof Resource.AllGroups) {
-            return Optional.of(new Action(operation, ResourceType.GROUP, Acl.WILDCARD, Scope.ALL));
-        } else if (resource instanceof Resource.AllTransactionalIds) {
-            return Optional.of(new Action(operation, ResourceType.TRANSACTIONAL_ID, Acl.WILDCARD, Scope.ALL));
-        } else if (resource instanceof Resource.Cluster || resource instanceof Resource.Security) {
-            return Optional.of(of(operation, ResourceType.CLUSTER, ""));
-        }
-        throw new AssertionError(resource);
+        return switch (resource) {
+            case Resource.TopicId topic ->
+                image.topic(topic.id()).map(known -> of(operation, ResourceType.TOPIC, known.name()));
+            case Resource.Topic topic -> Optional.of(of(operation, ResourceType.TOPIC, topic.name()));
+            case Resource.Group group -> Optional.of(of(operation, ResourceType.GROUP, group.id()));
+            case Resource.OffsetReset reset -> Optional.of(of(operation, ResourceType.GROUP, reset.groupId()));
+            case Resource.TransactionalId transactional ->
+                Optional.of(of(operation, ResourceType.TRANSACTIONAL_ID, transactional.id()));
+            case Resource.Records records ->
+                of(new Permission(permission.operation(), records.topic()), image)
+                        .map(topic -> new Action(operation, ResourceType.TOPIC, topic.name(), Scope.RECORDS));
+            case Resource.AnyTopic _ -> Optional.of(new Action(operation, ResourceType.TOPIC, Acl.WILDCARD, Scope.ANY));
+            case Resource.AllTopics _ ->
+                Optional.of(new Action(operation, ResourceType.TOPIC, Acl.WILDCARD, Scope.ALL));
+            case Resource.AllGroups _ ->
+                Optional.of(new Action(operation, ResourceType.GROUP, Acl.WILDCARD, Scope.ALL));
+            case Resource.AllTransactionalIds _ ->
+                Optional.of(new Action(operation, ResourceType.TRANSACTIONAL_ID, Acl.WILDCARD, Scope.ALL));
+            case Resource.Cluster _, Resource.Security _ -> Optional.of(of(operation, ResourceType.CLUSTER, ""));
+        };
     }
 
     /** Returns the deciding ACL. As in Kafka, an ACL of the cluster that allows the action wins over those of a topic. */

@@ -92,19 +92,19 @@ public record Permission(Operation operation, Resource resource) {
     public sealed interface Resource {
         /** The operations that exist for this type of resource. */
         default Set<Operation> operations() {
-            if (this instanceof Cluster || this instanceof Security) {
-                return EnumSet.complementOf(EnumSet.of(Operation.READ, Operation.WRITE, Operation.DELETE));
-            } else if (this instanceof Group || this instanceof OffsetReset || this instanceof AllGroups) {
-                return EnumSet.of(
-                        Operation.READ,
-                        Operation.DELETE,
-                        Operation.DESCRIBE,
-                        Operation.DESCRIBE_CONFIGS,
-                        Operation.ALTER_CONFIGS);
-            } else if (this instanceof TransactionalId || this instanceof AllTransactionalIds) {
-                return EnumSet.of(Operation.WRITE, Operation.DESCRIBE);
-            }
-            return EnumSet.complementOf(EnumSet.of(Operation.IDEMPOTENT_WRITE, Operation.CLUSTER_ACTION));
+            return switch (this) {
+                case Cluster _, Security _ ->
+                    EnumSet.complementOf(EnumSet.of(Operation.READ, Operation.WRITE, Operation.DELETE));
+                case Group _, OffsetReset _, AllGroups _ ->
+                    EnumSet.of(
+                            Operation.READ,
+                            Operation.DELETE,
+                            Operation.DESCRIBE,
+                            Operation.DESCRIBE_CONFIGS,
+                            Operation.ALTER_CONFIGS);
+                case TransactionalId _, AllTransactionalIds _ -> EnumSet.of(Operation.WRITE, Operation.DESCRIBE);
+                default -> EnumSet.complementOf(EnumSet.of(Operation.IDEMPOTENT_WRITE, Operation.CLUSTER_ACTION));
+            };
         }
 
         record Cluster() implements Resource {}

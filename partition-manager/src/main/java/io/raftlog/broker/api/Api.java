@@ -47,7 +47,7 @@ public final class Api {
      */
     public <Q, R> CompletableFuture<R> call(Endpoint<Q, R> endpoint, Caller caller, Q request) {
         CompletableFuture<R> response = start(endpoint, caller, request);
-        if (meter != NodeMeter.NONE) {
+        if (!meter.equals(NodeMeter.NONE)) {
             response.whenComplete((result, failure) -> {
                 if (failure == null) {
                     endpoint.reportResult(result, code -> meter.recordResponse(endpoint.name(), code));

@@ -114,14 +114,11 @@ public final class LeaderQueryHandler implements LeaderQueries, QueueCalls {
     @Override
     public CompletableFuture<TimedOffset> offset(PartitionId partition, OffsetPosition position) {
         LeaderQuery.Builder query = LeaderQuery.newBuilder();
-        if (position instanceof OffsetPosition.Earliest) {
-            query.setEarliest(true);
-        } else if (position instanceof OffsetPosition.LastStable) {
-            query.setLastStable(true);
-        } else if (position instanceof OffsetPosition.AtTime at) {
-            query.setAtTimeMs(at.timestampMs());
-        } else {
-            throw new AssertionError(position);
+        switch (position) {
+            case OffsetPosition.Earliest _ -> query.setEarliest(true);
+            case OffsetPosition.LastStable _ -> query.setLastStable(true);
+            case OffsetPosition.AtTime at -> query.setAtTimeMs(at.timestampMs());
+            default -> throw new AssertionError(position);
         }
         return new Search(partition, query).start().thenApply(LeaderQueryHandler::decode);
     }
@@ -297,7 +294,7 @@ public final class LeaderQueryHandler implements LeaderQueries, QueueCalls {
 
         private void next(RequestException last) {
             if (!candidates.isEmpty()) {
-                send(candidates.remove(0), true);
+                send(candidates.removeFirst(), true);
             } else if (++round < MAX_ROUNDS) {
                 timer.after(RETRY_BACKOFF, this::startRound);
             } else {

@@ -187,7 +187,7 @@ public final class MemberReservations {
     /** A pause lasts twice as long as a lock, so it covers any delivery in its first half. */
     private void confirm(Member member, Reservation reservation, long lockMs, long nowMs) {
         reservation.inFlight = true;
-        var unused = callPeers(member, 2 * lockMs).thenAccept(idle -> {
+        var _ = callPeers(member, 2 * lockMs).thenAccept(idle -> {
             synchronized (reservation) {
                 reservation.inFlight = false;
                 reservation.confirmedUntilMs = idle ? nowMs + lockMs : 0;
@@ -240,7 +240,7 @@ public final class MemberReservations {
     /** Call it when no last delivery is left. */
     void cancel(Member member) {
         if (reservations.remove(member) != null) {
-            var unused = callPeers(member, 0);
+            var _ = callPeers(member, 0);
         }
     }
 }

@@ -132,7 +132,7 @@ public final class MomentHandler {
             return hold(MAX_HOLD)
                     .thenCompose(held -> attemptHeld(request, available, view, MAX_HELD_ATTEMPTS))
                     .whenComplete((second, failure) -> {
-                        var unused = hold(Duration.ZERO);
+                        var _ = hold(Duration.ZERO);
                         long heldNanos = Math.min(MAX_HOLD.toNanos(), nanoTime.getAsLong() - beganNanos);
                         nextHoldNanos.set(nanoTime.getAsLong() + PAUSE_PER_HOLD * heldNanos);
                     });

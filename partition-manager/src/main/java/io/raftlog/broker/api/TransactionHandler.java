@@ -166,7 +166,7 @@ public final class TransactionHandler {
 
     /** Throws {@link RequestException} unless this node is the coordinator. */
     void requireCoordinator() {
-        var unused = coordinatorEpoch.getAsLong();
+        var _ = coordinatorEpoch.getAsLong();
     }
 
     /**

@@ -58,7 +58,7 @@ public record GroupSettings(
     public Optional<String> conflict() {
         try {
             var config = new GroupCoordinatorConfig(coordinatorConfig());
-            var unused = new ShareGroupConfig(coordinatorConfig());
+            var _ = new ShareGroupConfig(coordinatorConfig());
             return config.classicGroupMinSessionTimeoutMs() <= config.classicGroupMaxSessionTimeoutMs()
                     ? Optional.empty()
                     : Optional.of("group.min.session.timeout.ms must not be above group.max.session.timeout.ms");

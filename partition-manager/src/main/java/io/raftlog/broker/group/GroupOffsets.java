@@ -42,7 +42,7 @@ public record GroupOffsets(Map<PartitionId, Offset> offsets, Map<UUID, Integer> 
         public static final int COPIED = Integer.MIN_VALUE + 1;
 
         public static final Comparator<Offset> BY_PARTITION = Comparator.comparing(Offset::topic)
-                .thenComparing(offset -> offset.partition().partition());
+                .thenComparingInt(offset -> offset.partition().partition());
 
         public static Offset none(PartitionId partition, String topic) {
             return new Offset(partition, topic, -1, -1, "");

@@ -27,11 +27,11 @@ public final class CrashLoopGuard {
     }
 
     static Optional<Refusal> refusal(List<HaltNote> notes, Path file) {
-        if (notes.isEmpty() || notes.get(notes.size() - 1).newestLevel() < Format.NEWEST_LEVEL) {
+        if (notes.isEmpty() || notes.getLast().newestLevel() < Format.NEWEST_LEVEL) {
             // The node never halted, or an older version halted and the upgrade may have fixed the cause.
             return Optional.empty();
         }
-        HaltNote latest = notes.get(notes.size() - 1);
+        HaltNote latest = notes.getLast();
         if (latest.code() == ErrorCode.VERSION_TOO_OLD) {
             return Optional.of(new Refusal(latest.code(), latest.message() + "; it would do so again", latest.hint()));
         }

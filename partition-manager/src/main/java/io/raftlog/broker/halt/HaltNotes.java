@@ -78,7 +78,7 @@ public final class HaltNotes {
             HaltNoteFormat.parse(new String(bytes, at, SLOT_BYTES, UTF_8)).ifPresent(notes::add);
         }
         notes.sort(Comparator.comparingLong(HaltNote::number));
-        return notes;
+        return List.copyOf(notes);
     }
 
     /** Deletes the notes of a stopped node, so that the crash loop guard lets it start again. */
@@ -94,7 +94,7 @@ public final class HaltNotes {
     /** The latest note. */
     public Optional<HaltNote> last() {
         List<HaltNote> notes = all();
-        return notes.isEmpty() ? Optional.empty() : Optional.of(notes.get(notes.size() - 1));
+        return notes.isEmpty() ? Optional.empty() : Optional.of(notes.getLast());
     }
 
     Path file() {

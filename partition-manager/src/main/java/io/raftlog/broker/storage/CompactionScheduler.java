@@ -38,7 +38,7 @@ final class CompactionScheduler {
 
     private static final Comparator<Candidate> BY_URGENCY = Comparator.comparing(
                     (Candidate candidate) -> candidate.work().overdue())
-            .thenComparing(candidate -> candidate.work().dirtyRatio());
+            .thenComparingDouble(candidate -> candidate.work().dirtyRatio());
 
     private record Candidate(String name, PartitionId id, LogMaintainer maintainer, CompactionPolicy.Work work) {}
 

@@ -27,8 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class NativeCodecs {
     private static final Logger LOG = LoggerFactory.getLogger(NativeCodecs.class);
     /** The system properties that tell zstd-jni and snappy-java where to unpack their libraries. */
-    private static final List<String> SETTINGS =
-            List.of("ZstdTempFolder", "org.xerial.snappy.tempdir");
+    private static final List<String> SETTINGS = List.of("ZstdTempFolder", "org.xerial.snappy.tempdir");
 
     /** Matches the path of an unpacked codec library at the end of a line of {@code /proc/self/maps}. */
     private static final Pattern UNPACKED = Pattern.compile("/.*/(snappy-[^/]*-libsnappyjava|liblz4-java-\\d+)\\.so$");

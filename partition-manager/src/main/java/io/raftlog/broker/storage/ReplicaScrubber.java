@@ -146,7 +146,7 @@ final class ReplicaScrubber {
                 .filter(scrub -> isDue(scrub, nowMs))
                 .min(Comparator.comparing((Scrub scrub) -> scrub.wanted == null)
                         .thenComparing(scrub -> !scrub.progress.inProgress())
-                        .thenComparing(scrub -> scrub.progress.passBeganMs()));
+                        .thenComparingLong(scrub -> scrub.progress.passBeganMs()));
         boolean advanced = next.isPresent() && advance(next.get(), nowMs);
         if (nanoTime.getAsLong() - savedNanos >= SAVE_INTERVAL.toNanos()) {
             save();

@@ -264,7 +264,7 @@ public final class MemoryPartition implements LocalPartition {
     @Override
     public Optional<PartitionReplica.TimedOffset> largestTimestamp() {
         return log.stream()
-                .max(Comparator.comparing(stored -> stored.batch().maxTimestamp()))
+                .max(Comparator.comparingLong(stored -> stored.batch().maxTimestamp()))
                 .map(stored -> new PartitionReplica.TimedOffset(
                         stored.baseOffset(), stored.batch().maxTimestamp()));
     }

@@ -19,7 +19,7 @@ class PendingAppendsProperties {
     private static final int POLLS = 4;
     private static final int OTHER_NODE = 3;
 
-    private enum Step {
+    enum Step {
         SEND,
         LEAD,
         LOSE_LEADER,

@@ -150,69 +150,58 @@ final class HistoryRun {
     }
 
     private void perform(Step step) throws IOException {
-        if (step instanceof Step.Write write) {
-            int acknowledged = 0;
-            boolean led = clients.awaitLeader(write.partition());
-            while (led
-                    && acknowledged < write.batches()
-                    && clients.send(write.partition(), write.valueBytes()).getAsBoolean()) {
-                acknowledged++;
+        switch (step) {
+            case Step.Write write -> {
+                int acknowledged = 0;
+                boolean led = clients.awaitLeader(write.partition());
+                while (led
+                        && acknowledged < write.batches()
+                        && clients.send(write.partition(), write.valueBytes()).getAsBoolean()) {
+                    acknowledged++;
+                }
+                detailUnless(acknowledged == write.batches(), acknowledged + " acknowledged");
             }
-            detailUnless(acknowledged == write.batches(), acknowledged + " acknowledged");
-        } else if (step instanceof Step.Transact transact) {
-            detailUnless(
-                    clients.awaitLeader(transact.partition())
-                            && clients.transact(transact.partition(), transact.commit()),
-                    "not ended");
-        } else if (step instanceof Step.Compact) {
-            detail(operator.compact());
-        } else if (step instanceof Step.Read) {
-            clients.readAll();
-        } else if (step instanceof Step.Pause pause) {
-            machines.pass(Duration.ofMillis(pause.millis()));
-        } else if (step instanceof Step.Stop stop) {
-            stop(stop);
-        } else if (step instanceof Step.StartAll) {
-            start(machines.ids());
-        } else if (step instanceof Step.FailDisks fail) {
-            failDisks(fail);
-        } else if (step instanceof Step.DropCaches) {
-            for (int nodeId : machines.ids()) {
-                machines.volume(nodeId).dropCache();
+            case Step.Transact transact ->
+                detailUnless(
+                        clients.awaitLeader(transact.partition())
+                                && clients.transact(transact.partition(), transact.commit()),
+                        "not ended");
+            case Step.Compact _ -> detail(operator.compact());
+            case Step.Read _ -> clients.readAll();
+            case Step.Pause pause -> machines.pass(Duration.ofMillis(pause.millis()));
+            case Step.Stop stop -> stop(stop);
+            case Step.StartAll _ -> start(machines.ids());
+            case Step.FailDisks fail -> failDisks(fail);
+            case Step.DropCaches _ -> {
+                for (int nodeId : machines.ids()) {
+                    machines.volume(nodeId).dropCache();
+                }
             }
-        } else if (step instanceof Step.SetBucket bucket) {
-            machines.setBucket(bucket.available());
-        } else if (step instanceof Step.SetNetwork network) {
-            machines.network().set(network.flaky(), network.isolated());
-        } else if (step instanceof Step.DamageRecords damage) {
-            damage(damage.records().keySet(), damage.moment(), nodeId -> damageRecord(nodeId, damage));
-        } else if (step instanceof Step.DamageFiles damage) {
-            // A process cannot notice that it writes to a deleted file, and no cache hides a new length.
-            boolean resizes = damage.harm() == Step.Harm.DELETE || damage.harm() == Step.Harm.TRUNCATE;
-            Step.Moment moment =
-                    resizes && damage.moment() != Step.Moment.STOPPED ? Step.Moment.KILLED : damage.moment();
-            damage(damage.nodes(), moment, nodeId -> damageFiles(nodeId, damage, moment));
-        } else if (step instanceof Step.Snapshot snapshot) {
-            for (int nodeId : machines.ids()) {
-                machines.pass(Duration.ofMillis(nodeId == 1 ? 0 : snapshot.gapMillis()));
-                snapshots.put(nodeId, machines.volume(nodeId).read(Volume.View.DURABLE));
+            case Step.SetBucket bucket -> machines.setBucket(bucket.available());
+            case Step.SetNetwork network -> machines.network().set(network.flaky(), network.isolated());
+            case Step.DamageRecords damage ->
+                damage(damage.records().keySet(), damage.moment(), nodeId -> damageRecord(nodeId, damage));
+            case Step.DamageFiles damage -> {
+                // A process cannot notice that it writes to a deleted file, and no cache hides a new length.
+                boolean resizes = damage.harm() == Step.Harm.DELETE || damage.harm() == Step.Harm.TRUNCATE;
+                Step.Moment moment =
+                        resizes && damage.moment() != Step.Moment.STOPPED ? Step.Moment.KILLED : damage.moment();
+                damage(damage.nodes(), moment, nodeId -> damageFiles(nodeId, damage, moment));
             }
-        } else if (step instanceof Step.Restore restore) {
-            restore(restore.nodes());
-        } else if (step instanceof Step.Clone clone) {
-            runClones(clone.nodes());
-        } else if (step instanceof Step.Wipe wipe) {
-            damage(wipe.nodes(), Step.Moment.KILLED, this::wipe);
-        } else if (step instanceof Step.Move move) {
-            detail(operator.move(move.partition(), move.nodes()));
-        } else if (step instanceof Step.SetReplicationFactor change) {
-            detail(operator.setReplicationFactor(change.partition(), change.factor()));
-        } else if (step instanceof Step.Drain drain) {
-            detail(operator.drain(drain.node()));
-        } else if (step instanceof Step.Recover) {
-            recover(true);
-        } else {
-            throw new AssertionError(step);
+            case Step.Snapshot snapshot -> {
+                for (int nodeId : machines.ids()) {
+                    machines.pass(Duration.ofMillis(nodeId == 1 ? 0 : snapshot.gapMillis()));
+                    snapshots.put(nodeId, machines.volume(nodeId).read(Volume.View.DURABLE));
+                }
+            }
+            case Step.Restore restore -> restore(restore.nodes());
+            case Step.Clone clone -> runClones(clone.nodes());
+            case Step.Wipe wipe -> damage(wipe.nodes(), Step.Moment.KILLED, this::wipe);
+            case Step.Move move -> detail(operator.move(move.partition(), move.nodes()));
+            case Step.SetReplicationFactor change ->
+                detail(operator.setReplicationFactor(change.partition(), change.factor()));
+            case Step.Drain drain -> detail(operator.drain(drain.node()));
+            case Step.Recover _ -> recover(true);
         }
     }
 

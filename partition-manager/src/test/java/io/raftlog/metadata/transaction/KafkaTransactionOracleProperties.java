@@ -177,13 +177,11 @@ class KafkaTransactionOracleProperties {
                             && TransactionMetadata.isEpochExhausted((short) begin.getEpoch()))) {
                 return "fenced";
             }
-            switch (state.state()) {
-                case PREPARE_COMMIT, PREPARE_ABORT -> {
-                    return "concurrent";
-                }
+            return switch (state.state()) {
+                case PREPARE_COMMIT, PREPARE_ABORT -> "concurrent";
                 case ONGOING -> {
                     fence(begin.getNowMs());
-                    return "concurrent";
+                    yield "concurrent";
                 }
                 default -> {
                     boolean rotates = state.isProducerEpochExhausted()
@@ -197,18 +195,18 @@ class KafkaTransactionOracleProperties {
                                                 bumps ? Optional.of((short) begin.getEpoch()) : Optional.empty(),
                                                 begin.getNowMs()));
                     } catch (ProducerFencedException e) {
-                        return "fenced";
+                        yield "fenced";
                     } catch (IllegalStateException e) {
                         // This is a defect in Kafka: when the epochs are exhausted, it throws for all but the current
                         // producer.
                         if ((short) begin.getEpoch() != state.lastProducerEpoch()) {
-                            return "fenced";
+                            yield "fenced";
                         }
                         state.state(TransactionState.EMPTY);
                     }
-                    return state.producerId() + "/" + state.producerEpoch();
+                    yield state.producerId() + "/" + state.producerEpoch();
                 }
-            }
+            };
         }
 
         private TxnTransitMetadata rotation(BeginTransactions begin, boolean bumps) {

@@ -108,7 +108,7 @@ public final class RemoteLog {
     public void verify(RemoteSegment segment, long from, long to) throws IOException {
         RemoteIndex index = readIndex(segment);
         List<RemoteIndex.Part> parts = index.within(from, to);
-        RemoteIndex.Part last = parts.get(parts.size() - 1);
+        RemoteIndex.Part last = parts.getLast();
         try (InputStream in = open(segment, BATCHES, parts.get(0).position(), last.position() + last.sizeBytes())) {
             byte[] buffer = new byte[BUFFER_BYTES];
             for (RemoteIndex.Part part : parts) {

@@ -61,7 +61,7 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
 
     /** The offset after the last segment; 0 if there is none. */
     public long endOffset() {
-        return segments.isEmpty() ? 0 : segments.get(segments.size() - 1).endOffset();
+        return segments.isEmpty() ? 0 : segments.getLast().endOffset();
     }
 
     public long sizeBytes() {

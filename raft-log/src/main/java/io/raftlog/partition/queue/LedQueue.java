@@ -590,10 +590,10 @@ public final class LedQueue {
         private void deliver(long first, long end, Progress progress) {
             set(first, end, progress);
             lock(first, end, demand.worker());
-            Delivery before = deliveries.isEmpty() ? null : deliveries.get(deliveries.size() - 1);
+            Delivery before = deliveries.isEmpty() ? null : deliveries.getLast();
             boolean continues = before != null
                     && before.equals(new Delivery(before.first(), first, progress.deliveries(), progress.retries()));
-            long from = continues ? deliveries.remove(deliveries.size() - 1).first() : first;
+            long from = continues ? deliveries.removeLast().first() : first;
             deliveries.add(new Delivery(from, end, progress.deliveries(), progress.retries()));
         }
     }

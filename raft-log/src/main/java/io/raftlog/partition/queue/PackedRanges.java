@@ -70,7 +70,7 @@ final class PackedRanges {
                 latestMs = Math.max(latestMs, range.value().notBeforeMs());
                 maxCharged = Math.max(maxCharged, range.value().charged());
             }
-            long end = ranges.get(ranges.size() - 1).end();
+            long end = ranges.getLast().end();
             return new Page(
                     bytes, ranges.get(0).first(), end, ranges.size(), records, earliestMs, latestMs, maxCharged);
         }

@@ -128,7 +128,7 @@ record SalvagedLog(SavedLog log, QuarantinedCopy copy) {
     }
 
     private static EntryPosition lastOf(List<LogEntryProto> entries, EntryPosition checkpoint) {
-        return entries.isEmpty() ? checkpoint : positionOf(entries.get(entries.size() - 1));
+        return entries.isEmpty() ? checkpoint : positionOf(entries.getLast());
     }
 
     private static EntryPosition positionOf(LogEntryProto entry) {

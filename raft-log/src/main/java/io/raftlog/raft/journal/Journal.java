@@ -176,7 +176,7 @@ public final class Journal implements AutoCloseable {
         byLog.forEach((log, appends) -> log.writeData(appends, maxDataBytes, forced, threads.forces()));
         appendAndForce(target, records);
         forced.complete(null);
-        byLog.forEach((log, appends) -> log.journaled(appends.get(appends.size() - 1)));
+        byLog.forEach((log, appends) -> log.journaled(appends.getLast()));
     }
 
     /** Returns the file for the next batch. Changes files if the active one is full and the other one is released. */

@@ -127,7 +127,7 @@ public record SavedLog(
 
     /** The last entry; {@link EntryPosition#NONE} if there is none. */
     public EntryPosition last() {
-        return entries.isEmpty() ? EntryPosition.NONE : positionOf(entries.get(entries.size() - 1));
+        return entries.isEmpty() ? EntryPosition.NONE : positionOf(entries.getLast());
     }
 
     /** Whether the log has an entry with the same index as {@code entry}, but a different term. */
@@ -152,7 +152,7 @@ public record SavedLog(
                     .build());
         }
         // The members of a joining replica may have an index beyond the end of the log, and the highest index wins.
-        return new SavedLog(id, sequence, startIndex, all, Optional.of(all.get(all.size() - 1)));
+        return new SavedLog(id, sequence, startIndex, all, Optional.of(all.getLast()));
     }
 
     static EntryPosition positionOf(LogEntryProto entry) {

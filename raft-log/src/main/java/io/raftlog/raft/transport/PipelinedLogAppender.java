@@ -460,7 +460,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                 callId,
                 message.hasPreviousLog() ? message.getPreviousLog().getIndex() : NONE,
                 entries.isEmpty() ? NONE : entries.get(0).getIndex(),
-                entries.isEmpty() ? NONE : entries.get(entries.size() - 1).getIndex());
+                entries.isEmpty() ? NONE : entries.getLast().getIndex());
         synchronized (progress) {
             if (!progress.onSend(request, message.getLeaderCommit())) {
                 return;

@@ -42,7 +42,8 @@ public final class RatisFiles {
     public static void reset(Path groupDirectory) throws IOException {
         Path current = Files.createDirectories(groupDirectory.resolve("current"));
         Files.deleteIfExists(current.resolve("raft-meta.conf"));
-        // Ratis writes a new group's first members here before it can be detached. It would refuse to open the group with others.
+        // Ratis writes a new group's first members here before it can be detached. It would refuse to open the group
+        // with others.
         Files.deleteIfExists(current.resolve("raft-meta.bootstrap"));
         Path vote = current.resolve("raft-meta");
         if (vote.toFile().length() != NO_VOTE.length || !Arrays.equals(Files.readAllBytes(vote), NO_VOTE)) {

@@ -127,24 +127,21 @@ class SameAsRatisProperties {
             throws IOException {
         long uncommitted = log.getLastCommittedIndex() + 1;
         long next = log.getNextIndex();
-        switch (kind) {
+        return switch (kind) {
             case 0, 1 -> {
                 long index = uncommitted + random.nextInt(4);
-                return CompletableFuture.completedFuture(log.updateCommitIndex(index, term, random.nextBoolean()));
+                yield CompletableFuture.completedFuture(log.updateCommitIndex(index, term, random.nextBoolean()));
             }
-            case 2 -> {
-                return uncommitted < next
+            case 2 ->
+                uncommitted < next
                         ? log.truncate(random.nextLong(uncommitted, next))
                         : CompletableFuture.completedFuture(null);
-            }
             case 3 -> {
                 machine.snapshotIndex = next + random.nextInt(3);
                 machine.purgedIndex = machine.snapshotIndex;
-                return log.onSnapshotInstalled(machine.snapshotIndex);
+                yield log.onSnapshotInstalled(machine.snapshotIndex);
             }
-            case 4, APPEND -> {
-                return log.appendEntry(entry(term, next, random));
-            }
+            case 4, APPEND -> log.appendEntry(entry(term, next, random));
             case 6, 7 -> {
                 // The last committed entry stays, as in RaftLogPurge.
                 long index = uncommitted - 2 - random.nextInt(3);
@@ -153,7 +150,7 @@ class SameAsRatisProperties {
                     machine.snapshotIndex = Math.max(machine.snapshotIndex, uncommitted - 1);
                     machine.purgedIndex = index;
                 }
-                return log.purge(index);
+                yield log.purge(index);
             }
             default -> {
                 // A leader's request repeats some entries, and continues with entries of its own term.
@@ -165,9 +162,9 @@ class SameAsRatisProperties {
                 for (int i = random.nextInt(4); i >= 0; i--) {
                     entries.add(entry(term, index++, random));
                 }
-                return CompletableFuture.allOf(log.append(entries).toArray(CompletableFuture[]::new));
+                yield CompletableFuture.allOf(log.append(entries).toArray(CompletableFuture[]::new));
             }
-        }
+        };
     }
 
     private static List<Object> answersOf(RaftLog log, long from) throws Exception {

@@ -72,7 +72,7 @@ final class DrivenMachine {
                 machine,
                 new LocalDisk(),
                 Marks.open(root),
-                (data, unused) -> ReplicaLog.open(new LocalDisk(), root, journal, data),
+                (data, _) -> ReplicaLog.open(new LocalDisk(), root, journal, data),
                 none,
                 () -> false,
                 checkpointer,

@@ -122,6 +122,7 @@ public final class FakeLeader {
     }
 
     /** Creates a stub of a Ratis interface that implements only the named methods. */
+    @SuppressWarnings("ReferenceEquality") // It implements equals.
     private static <T> T stub(Class<T> type, Map<String, Supplier<?>> methods) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> switch (method.getName()) {
@@ -136,7 +137,7 @@ public final class FakeLeader {
     }
 
     private static @Nullable Object run(Supplier<?> action) {
-        Object unused = action.get();
+        var _ = action.get();
         return null;
     }
 

@@ -25,7 +25,7 @@ import net.jqwik.api.constraints.Size;
 /** Tests leadership confirmation by heartbeat rounds. Node 1 is the leader. */
 class HeartbeatRoundsProperties {
     private static final int LEADER = 1;
-    private static final int MAX_NODES = 5;
+    static final int MAX_NODES = 5;
 
     private final HeartbeatRounds rounds = new HeartbeatRounds();
 

@@ -93,8 +93,6 @@ class PeerTransportTest {
         }
     }
 
-    /** Addresses are resolved repeatedly, and a name service may fail for a while. */
-
     /**
      * The elections of hundreds of groups share one connection, and Ratis interrupts an election's thread when the
      * election ends.

@@ -192,8 +192,7 @@ class LauncherTest {
 
     @ParameterizedTest
     @CsvSource({"25, false", "26, true"})
-    void nodesAndConsolesGetTheSameOptionsAsInALocalCluster(int version, boolean finalFields)
-            throws Exception {
+    void nodesAndConsolesGetTheSameOptionsAsInALocalCluster(int version, boolean finalFields) throws Exception {
         javaVersion(version + ".0.1");
 
         for (String noun : List.of("server", "console")) {

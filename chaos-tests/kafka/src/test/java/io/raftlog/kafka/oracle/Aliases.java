@@ -98,7 +98,7 @@ final class Aliases {
             Object name = field.equals("topicId") ? parent.get("name") : null;
             String alias = IDS.get(field) + (name == null ? "" : ":" + name) + "@" + exchange;
             return aliases.computeIfAbsent(
-                    IDS.get(field) + " " + value, unused -> alias + "'".repeat(uses.merge(alias, 1, Integer::sum) - 1));
+                    IDS.get(field) + " " + value, _ -> alias + "'".repeat(uses.merge(alias, 1, Integer::sum) - 1));
         }
         return value;
     }

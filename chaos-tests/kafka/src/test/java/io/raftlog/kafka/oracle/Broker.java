@@ -83,11 +83,9 @@ abstract class Broker implements AutoCloseable {
                 kafka.restart();
             }
 
-            /**
-             * Kafka's controller responds before the broker has applied a change, and the broker publishes new metadata
-             * before it has acted on it. So this method makes two dummy changes (barriers) in turn. Once the second is
-             * visible, the broker has acted on all changes before the first.
-             */
+            // Kafka's controller responds before the broker has applied a change, and the broker publishes new metadata
+            // before it has acted on it. So this method makes two dummy changes (barriers) in turn. Once the second is
+            // visible, the broker has acted on all changes before the first.
             @Override
             void awaitMetadata() {
                 barrier(++barriers);
@@ -129,7 +127,7 @@ abstract class Broker implements AutoCloseable {
                 cluster.restart(1, Duration.ofMinutes(3), ready -> {});
             }
 
-            /** Does not wait: a raftlog node applies a change before it responds, and the comparison checks this. */
+            // Does not wait: a raftlog node applies a change before it responds, and the comparison checks this.
             @Override
             void awaitMetadata() {}
 

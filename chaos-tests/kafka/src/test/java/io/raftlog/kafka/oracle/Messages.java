@@ -94,16 +94,15 @@ final class Messages {
     }
 
     private static Object node(Object value, short version) {
-        if (value instanceof Message message) {
-            return tree(message, version);
-        } else if (value instanceof Collection<?> elements) {
-            return elements.stream().map(element -> node(element, version)).toList();
-        } else if (value instanceof MemoryRecords records) {
-            return batches(records);
-        } else if (value instanceof ByteBuffer bytes) {
-            return print(bytes);
-        }
-        return value instanceof byte[] bytes ? print(ByteBuffer.wrap(bytes)) : value;
+        return switch (value) {
+            case Message message -> tree(message, version);
+            case Collection<?> elements ->
+                elements.stream().map(element -> node(element, version)).toList();
+            case MemoryRecords records -> batches(records);
+            case ByteBuffer bytes -> print(bytes);
+            case byte[] bytes -> print(ByteBuffer.wrap(bytes));
+            case null, default -> value;
+        };
     }
 
     private static List<Object> batches(MemoryRecords records) {

@@ -75,7 +75,7 @@ final class Oracle implements AutoCloseable {
             if (!left.kind().equals(right.kind())) {
                 return mismatch(scenario + " sent different requests", line(right.printRequest()), transcript);
             }
-            compared.computeIfAbsent(scenario, unused -> new HashSet<>()).add(left.kind());
+            compared.computeIfAbsent(scenario, _ -> new HashSet<>()).add(left.kind());
             List<Difference> unknown = new ArrayList<>();
             List<Difference> diverging = new ArrayList<>();
             for (Difference difference : Difference.between(left.response(), right.response())) {

@@ -136,7 +136,7 @@ final class Session implements AutoCloseable {
      * blocking requests. All requests on them are compared.
      */
     Connection connection(String name) {
-        return connections.computeIfAbsent(name, unused -> new Connection(broker.address, calls::add));
+        return connections.computeIfAbsent(name, _ -> new Connection(broker.address, calls::add));
     }
 
     /** Restarts the broker, which takes seconds. All partitions have a new leader epoch afterwards. */

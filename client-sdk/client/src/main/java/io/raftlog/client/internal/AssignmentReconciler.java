@@ -120,20 +120,17 @@ final class AssignmentReconciler<K, V> {
     }
 
     private void apply(AssignmentChange change, Callbacks callbacks) {
-        if (change instanceof AssignmentChange.Assigned assigned) {
-            lookups.add(new Lookup(assigned.partitions()));
-        } else if (change instanceof AssignmentChange.Revoked revoked) {
-            releaseUnread(revoked.partitions());
-            heldOf(revoked.partitions()).forEach(partition -> {
-                reads.suspend(partition.name());
-                revocations.put(partition, new Revocation());
-            });
-        } else if (change instanceof AssignmentChange.Lost lost) {
-            lost(lost, callbacks);
-        } else if (change instanceof AssignmentChange.Refused all) {
-            refused = all.why();
-        } else {
-            throw new AssertionError(change);
+        switch (change) {
+            case AssignmentChange.Assigned assigned -> lookups.add(new Lookup(assigned.partitions()));
+            case AssignmentChange.Revoked revoked -> {
+                releaseUnread(revoked.partitions());
+                heldOf(revoked.partitions()).forEach(partition -> {
+                    reads.suspend(partition.name());
+                    revocations.put(partition, new Revocation());
+                });
+            }
+            case AssignmentChange.Lost lost -> lost(lost, callbacks);
+            case AssignmentChange.Refused all -> refused = all.why();
         }
     }
 

@@ -30,21 +30,20 @@ final class PartitionOffsets {
     }
 
     Map<TopicPartition, Long> startOf(StartFrom start, Collection<TopicPartition> partitions) {
-        if (start instanceof StartFrom.Beginning) {
-            return lookUp(new OffsetQuery.Earliest(), partitions);
-        } else if (start instanceof StartFrom.End) {
-            return lookUp(new OffsetQuery.Latest(), partitions);
-        } else if (start instanceof StartFrom.At at) {
-            Map<TopicPartition, Long> found =
-                    lookUp(new OffsetQuery.AtTime(at.time().toEpochMilli()), partitions);
-            Collection<TopicPartition> tooEarly = found.entrySet().stream()
-                    .filter(each -> each.getValue() < 0)
-                    .map(Map.Entry::getKey)
-                    .toList();
-            found.putAll(lookUp(new OffsetQuery.Latest(), tooEarly));
-            return found;
-        }
-        throw new AssertionError(start);
+        return switch (start) {
+            case StartFrom.Beginning _ -> lookUp(new OffsetQuery.Earliest(), partitions);
+            case StartFrom.End _ -> lookUp(new OffsetQuery.Latest(), partitions);
+            case StartFrom.At at -> {
+                Map<TopicPartition, Long> found =
+                        lookUp(new OffsetQuery.AtTime(at.time().toEpochMilli()), partitions);
+                Collection<TopicPartition> tooEarly = found.entrySet().stream()
+                        .filter(each -> each.getValue() < 0)
+                        .map(Map.Entry::getKey)
+                        .toList();
+                found.putAll(lookUp(new OffsetQuery.Latest(), tooEarly));
+                yield found;
+            }
+        };
     }
 
     Map<TopicPartition, Long> lookUp(OffsetQuery query, Collection<TopicPartition> partitions) {

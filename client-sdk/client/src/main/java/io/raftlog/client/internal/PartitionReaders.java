@@ -179,18 +179,20 @@ final class PartitionReaders<K, V> {
     }
 
     private void dispatch(FetchEvent event) {
-        if (event instanceof FetchEvent.Batches batches) {
-            Read target = reads.get(batches.partition());
-            if (target != null) {
-                target.reader.accept(batches);
+        switch (event) {
+            case FetchEvent.Batches batches -> {
+                Read target = reads.get(batches.partition());
+                if (target != null) {
+                    target.reader.accept(batches);
+                }
             }
-        } else if (event instanceof FetchEvent.Failed error) {
-            Read target = reads.get(error.partition());
-            if (target != null) {
-                target.reader.accept(error);
+            case FetchEvent.Failed error -> {
+                Read target = reads.get(error.partition());
+                if (target != null) {
+                    target.reader.accept(error);
+                }
             }
-        } else if (!(event instanceof FetchEvent.Wakeup)) {
-            throw new AssertionError(event);
+            case FetchEvent.Wakeup _ -> {}
         }
     }
 

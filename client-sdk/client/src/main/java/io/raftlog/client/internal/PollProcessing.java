@@ -37,7 +37,7 @@ final class PollProcessing<K, V> implements RecordProcessing<K, V> {
         long now = clock.nanoTime();
         for (TopicPartition partition : records.partitions()) {
             List<ConsumerRecord<K, V>> each = records.records(partition);
-            delivered.put(partition, each.get(each.size() - 1).offset() + 1);
+            delivered.put(partition, each.getLast().offset() + 1);
             inFlight.put(partition, new InFlight(each.get(0).offset(), now));
         }
     }

@@ -191,7 +191,7 @@ public final class ModelCoordinator implements CoordinatorClient {
         List<UUID> ids = new ArrayList<>(members.keySet());
         if (!ids.isEmpty()) {
             List<PartitionId> all = new ArrayList<>(partitions.get().keySet());
-            all.sort(Comparator.comparing(PartitionId::topicId).thenComparing(PartitionId::partition));
+            all.sort(Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition));
             Map<UUID, Integer> room = new HashMap<>();
             for (int i = 0; i < ids.size(); i++) {
                 room.put(ids.get(i), all.size() / ids.size() + (i < all.size() % ids.size() ? 1 : 0));

@@ -107,23 +107,19 @@ public final class Nonsense {
     }
 
     private ByteString changedBytes(ByteString bytes) {
-        switch (bytes.isEmpty() ? 2 : random.nextInt(4)) {
+        return switch (bytes.isEmpty() ? 2 : random.nextInt(4)) {
             case 0 -> {
                 byte[] flipped = bytes.toByteArray();
                 flipped[random.nextInt(flipped.length)] ^= (byte) (1 << random.nextInt(8));
-                return ByteString.copyFrom(flipped);
+                yield ByteString.copyFrom(flipped);
             }
-            case 1 -> {
-                return bytes.substring(0, random.nextInt(bytes.size()));
-            }
+            case 1 -> bytes.substring(0, random.nextInt(bytes.size()));
             case 2 -> {
                 byte[] noise = new byte[random.nextInt(200)];
                 random.nextBytes(noise);
-                return bytes.concat(ByteString.copyFrom(noise));
+                yield bytes.concat(ByteString.copyFrom(noise));
             }
-            default -> {
-                return ByteString.copyFrom("nonsense", UTF_8);
-            }
-        }
+            default -> ByteString.copyFrom("nonsense", UTF_8);
+        };
     }
 }

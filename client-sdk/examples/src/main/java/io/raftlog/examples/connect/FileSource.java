@@ -115,7 +115,7 @@ public final class FileSource extends SourceConnector {
                             sourcePartition, offset, topic, Schema.STRING_SCHEMA, line.toString(UTF_8)));
                     line.reset();
                 }
-                return records;
+                return List.copyOf(records);
             } catch (NoSuchFileException notYetCreated) {
                 return List.of();
             } catch (IOException e) {

@@ -258,7 +258,7 @@ final class FailoverElection {
                 elections.add(candidacies.get(i).group());
             }
         }
-        return elections;
+        return List.copyOf(elections);
     }
 
     private static Map<Integer, PreVote> preVotesFor(Map<Integer, PreVoteResponse> responses, int candidacy) {

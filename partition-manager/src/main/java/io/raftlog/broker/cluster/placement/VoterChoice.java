@@ -65,7 +65,7 @@ final class VoterChoice {
                         (Integer id) -> image.node(id).isEmpty() && !available.test(id))
                 .thenComparing(id -> image.node(id).isPresent())
                 .thenComparing(id -> image.membership().state(id) != NodeState.ACTIVE)
-                .thenComparing(id -> racksKnown ? chosenInRack.getOrDefault(image.rackOf(id), 0) : 0)
+                .thenComparingInt(id -> racksKnown ? chosenInRack.getOrDefault(image.rackOf(id), 0) : 0)
                 .thenComparing(id -> !voters.contains(id))
                 .thenComparing(id -> id != leaderId)
                 .thenComparing(id -> !available.test(id))

@@ -116,7 +116,7 @@ final class CoordinatorEpoch implements AutoCloseable {
 
     private GroupCoordinatorConfig libraryConfig(GroupSettings settings) {
         return new GroupCoordinatorConfig(settings.coordinatorConfig()) {
-            /** Kafka's own setting allows at most 1,000. */
+            // Kafka's own setting allows at most 1,000.
             @Override
             public int shareGroupMaxSize() {
                 return settings.limits().members();

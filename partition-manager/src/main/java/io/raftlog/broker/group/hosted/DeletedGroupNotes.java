@@ -1,6 +1,7 @@
 package io.raftlog.broker.group.hosted;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -73,7 +74,7 @@ record DeletedGroupNotes(GroupIndex index) {
         }
         deleted.removeIf(group -> hasMetadata.getOrDefault(group, index.hasEpoch(group))
                 || keepsOffsets(group, offsets.getOrDefault(group, Map.of())));
-        return deleted;
+        return Collections.unmodifiableSet(deleted);
     }
 
     private boolean keepsOffsets(String groupId, Map<OffsetKey, Boolean> changed) {

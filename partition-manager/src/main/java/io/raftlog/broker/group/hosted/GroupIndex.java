@@ -335,46 +335,50 @@ final class GroupIndex {
         costs.replay(record);
         ApiMessage key = record.key();
         Message value = record.value() == null ? null : record.value().message();
-        if (key instanceof ConsumerGroupMetadataKey group) {
-            if (value == null) {
-                epochs.remove(group.groupId());
-            } else {
-                epochs.put(group.groupId(), ((ConsumerGroupMetadataValue) value).epoch());
-                wakeOneMember(group.groupId());
+        switch (key) {
+            case ConsumerGroupMetadataKey group -> {
+                if (value == null) {
+                    epochs.remove(group.groupId());
+                } else {
+                    epochs.put(group.groupId(), ((ConsumerGroupMetadataValue) value).epoch());
+                    wakeOneMember(group.groupId());
+                }
             }
-        } else if (key instanceof ConsumerGroupTargetAssignmentMetadataKey group) {
-            if (value == null) {
-                targetEpochs.remove(group.groupId());
-            } else {
-                targetEpochs.put(
-                        group.groupId(), ((ConsumerGroupTargetAssignmentMetadataValue) value).assignmentEpoch());
+            case ConsumerGroupTargetAssignmentMetadataKey group -> {
+                if (value == null) {
+                    targetEpochs.remove(group.groupId());
+                } else {
+                    targetEpochs.put(
+                            group.groupId(), ((ConsumerGroupTargetAssignmentMetadataValue) value).assignmentEpoch());
+                }
             }
-        } else if (key instanceof ConsumerGroupMemberMetadataKey member) {
-            replay(member, (ConsumerGroupMemberMetadataValue) value);
-        } else if (key instanceof ConsumerGroupCurrentMemberAssignmentKey member) {
-            replay(of(member.groupId(), member.memberId()), (ConsumerGroupCurrentMemberAssignmentValue) value);
-        } else if (key instanceof ConsumerGroupTargetAssignmentMemberKey member) {
-            MemberKey owner = of(member.groupId(), member.memberId());
-            put(targets, owner, targetIn((ConsumerGroupTargetAssignmentMemberValue) value));
-            waiters.wake(owner);
-        } else if (key instanceof OffsetCommitKey offset) {
-            replay(offset, (OffsetCommitValue) value);
-        } else if (key instanceof GroupMetadataKey group && value instanceof GroupMetadataValue classic) {
-            markUsed(group.group(), classic.currentStateTimestamp());
-        } else if (key instanceof StreamsGroupMetadataKey group) {
-            if (value == null) {
-                epochs.remove(group.groupId());
-            } else {
-                epochs.put(group.groupId(), ((StreamsGroupMetadataValue) value).epoch());
+            case ConsumerGroupMemberMetadataKey member -> replay(member, (ConsumerGroupMemberMetadataValue) value);
+            case ConsumerGroupCurrentMemberAssignmentKey member ->
+                replay(of(member.groupId(), member.memberId()), (ConsumerGroupCurrentMemberAssignmentValue) value);
+            case ConsumerGroupTargetAssignmentMemberKey member -> {
+                MemberKey owner = of(member.groupId(), member.memberId());
+                put(targets, owner, targetIn((ConsumerGroupTargetAssignmentMemberValue) value));
+                waiters.wake(owner);
             }
-        } else if (key instanceof StreamsGroupMemberMetadataKey member) {
-            if (value instanceof StreamsGroupMemberMetadataValue streams) {
-                members.put(member.groupId(), member.memberId(), new Member("", streams.clientId()));
-            } else {
-                members.remove(member.groupId(), member.memberId());
+            case OffsetCommitKey offset -> replay(offset, (OffsetCommitValue) value);
+            case GroupMetadataKey group
+            when value instanceof GroupMetadataValue classic ->
+                markUsed(group.group(), classic.currentStateTimestamp());
+            case StreamsGroupMetadataKey group -> {
+                if (value == null) {
+                    epochs.remove(group.groupId());
+                } else {
+                    epochs.put(group.groupId(), ((StreamsGroupMetadataValue) value).epoch());
+                }
             }
-        } else {
-            replayQueue(key, value);
+            case StreamsGroupMemberMetadataKey member -> {
+                if (value instanceof StreamsGroupMemberMetadataValue streams) {
+                    members.put(member.groupId(), member.memberId(), new Member("", streams.clientId()));
+                } else {
+                    members.remove(member.groupId(), member.memberId());
+                }
+            }
+            default -> replayQueue(key, value);
         }
     }
 

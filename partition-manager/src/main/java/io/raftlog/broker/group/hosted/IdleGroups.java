@@ -235,7 +235,7 @@ final class IdleGroups {
             owner.held -= size;
             largest.add(owner);
         }
-        return victims;
+        return List.copyOf(victims);
     }
 
     private List<String> expired() {

@@ -808,7 +808,7 @@ public final class KafkaGroups {
         if (topic.isEmpty() || !others.isEmpty()) {
             refused.accept(others, Errors.UNKNOWN_TOPIC_OR_PARTITION);
         }
-        return existing;
+        return List.copyOf(existing);
     }
 
     private interface ShardWrite<T> extends Function<GroupCoordinatorShard, CoordinatorResult<T, CoordinatorRecord>> {}

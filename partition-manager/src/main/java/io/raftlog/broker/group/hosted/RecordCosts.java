@@ -160,23 +160,23 @@ final class RecordCosts {
         }
         long valueBytes = size(value, record.value().version());
         long bytes = RECORD_BYTES + COPIES * (keyBytes(record) + valueBytes);
-        if (value instanceof ConsumerGroupMemberMetadataValue member) {
-            return bytes
-                    + MEMBER_BYTES
-                    + (long) TOPIC_BYTES * member.subscribedTopicNames().size();
-        } else if (value instanceof ShareGroupMemberMetadataValue member) {
-            return bytes
-                    + MEMBER_BYTES
-                    + (long) TOPIC_BYTES * member.subscribedTopicNames().size();
-        } else if (value instanceof StreamsGroupMemberMetadataValue member) {
-            return bytes
-                    + MEMBER_BYTES
-                    + (long) TOPIC_BYTES * member.clientTags().size();
-        } else if (value instanceof ConsumerGroupRegularExpressionValue pattern) {
-            return bytes + (long) TOPIC_BYTES * pattern.topics().size();
-        }
-        // A classic group's record gets no surcharge here, because LibraryGroups counts the memory of its members.
-        return value instanceof GroupMetadataValue ? bytes : bytes + NUMBER_EXPANSION * valueBytes;
+        return switch (value) {
+            case ConsumerGroupMemberMetadataValue member ->
+                bytes
+                        + MEMBER_BYTES
+                        + (long) TOPIC_BYTES * member.subscribedTopicNames().size();
+            case ShareGroupMemberMetadataValue member ->
+                bytes
+                        + MEMBER_BYTES
+                        + (long) TOPIC_BYTES * member.subscribedTopicNames().size();
+            case StreamsGroupMemberMetadataValue member ->
+                bytes + MEMBER_BYTES + (long) TOPIC_BYTES * member.clientTags().size();
+            case ConsumerGroupRegularExpressionValue pattern ->
+                bytes + (long) TOPIC_BYTES * pattern.topics().size();
+            // A classic group's record gets no surcharge here, because LibraryGroups counts the memory of its members.
+            case GroupMetadataValue _ -> bytes;
+            default -> bytes + NUMBER_EXPANSION * valueBytes;
+        };
     }
 
     /** The size of a record's serialized key and value. */

@@ -107,7 +107,7 @@ final class ActiveProducerRequests {
         state.setCoordinatorEpoch(transaction == null || transaction.open() ? -1 : 0);
         List<RecentBatch> newest = producer.newest();
         if (!newest.isEmpty()) {
-            RecentBatch last = newest.get(newest.size() - 1);
+            RecentBatch last = newest.getLast();
             state.setLastSequence(Sequences.plus(last.baseSequence(), last.count() - 1));
         }
         return state;

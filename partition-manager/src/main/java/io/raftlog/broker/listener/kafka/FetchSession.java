@@ -133,7 +133,7 @@ final class FetchSession implements FetchSessions.Lookup {
     synchronized List<FetchTopic> topics() {
         List<FetchTopic> topics = new ArrayList<>();
         partitions.forEach((key, partition) -> {
-            FetchTopic last = topics.isEmpty() ? null : topics.get(topics.size() - 1);
+            FetchTopic last = topics.isEmpty() ? null : topics.getLast();
             if (last == null
                     || !last.topic().equals(key.topic())
                     || !last.topicId().equals(key.topicId())) {

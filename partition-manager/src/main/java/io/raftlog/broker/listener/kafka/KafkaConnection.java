@@ -323,7 +323,7 @@ final class KafkaConnection extends SimpleChannelInboundHandler<Frame> {
 
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
-        if (event == RequestFrames.EVICTED) {
+        if (RequestFrames.EVICTED.equals(event)) {
             // Close in a later task: this connection may have triggered the eviction itself, in a call that is still on
             // the stack.
             context.executor()

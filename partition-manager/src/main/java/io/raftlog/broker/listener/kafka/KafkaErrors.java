@@ -26,17 +26,13 @@ final class KafkaErrors {
     /** The error for a missing permission, which depends on the type of its resource. */
     static Errors ofDenied(Permission permission) {
         Permission.Resource resource = permission.resource();
-        if (resource instanceof Permission.Resource.Topic
-                || resource instanceof Permission.Resource.TopicId
-                || resource instanceof Permission.Resource.Records) {
-            return Errors.TOPIC_AUTHORIZATION_FAILED;
-        } else if (resource instanceof Permission.Resource.Group
-                || resource instanceof Permission.Resource.OffsetReset) {
-            return Errors.GROUP_AUTHORIZATION_FAILED;
-        } else if (resource instanceof Permission.Resource.TransactionalId) {
-            return Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-        }
-        return Errors.CLUSTER_AUTHORIZATION_FAILED;
+        return switch (resource) {
+            case Permission.Resource.Topic _, Permission.Resource.TopicId _, Permission.Resource.Records _ ->
+                Errors.TOPIC_AUTHORIZATION_FAILED;
+            case Permission.Resource.Group _, Permission.Resource.OffsetReset _ -> Errors.GROUP_AUTHORIZATION_FAILED;
+            case Permission.Resource.TransactionalId _ -> Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+            default -> Errors.CLUSTER_AUTHORIZATION_FAILED;
+        };
     }
 
     /** An error that clients retry where they would otherwise get the given result of {@link #ofDenied}. */

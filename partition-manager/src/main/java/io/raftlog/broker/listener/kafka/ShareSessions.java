@@ -138,7 +138,7 @@ final class ShareSessions {
         if (connection != null) {
             bytes -= connection.chargedBytes;
             for (Session session : connection.sessions.values()) {
-                var unused = release.apply(session);
+                var _ = release.apply(session);
             }
         }
     }

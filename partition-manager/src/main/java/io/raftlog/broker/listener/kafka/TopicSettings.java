@@ -96,7 +96,7 @@ final class TopicSettings implements ConfigResources {
         if (brokerSynonyms.size() == 1) {
             synonyms.add(new Synonym(brokerSynonyms.get(0).name(), defaultValue, defaultSource));
         } else if (ofCluster != null && brokerSynonyms.size() > 1) {
-            String last = brokerSynonyms.get(brokerSynonyms.size() - 1).name();
+            String last = brokerSynonyms.getLast().name();
             synonyms.add(new Synonym(
                     last, last.endsWith(".hours") ? BrokerSettings.hours(defaultValue) : defaultValue, defaultSource));
         }

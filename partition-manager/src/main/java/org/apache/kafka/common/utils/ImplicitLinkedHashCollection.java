@@ -113,6 +113,7 @@ public class ImplicitLinkedHashCollection<E extends ImplicitLinkedHashCollection
      * Removes the argument itself if it is in this collection, and otherwise the first element that has the same key.
      */
     @Override
+    @SuppressWarnings("ReferenceEquality") // The same element is preferred to one with an equal key.
     public final boolean remove(@Nullable Object key) {
         int position = -1;
         for (int i = values.size() - 1; key != null && i >= 0; i--) {

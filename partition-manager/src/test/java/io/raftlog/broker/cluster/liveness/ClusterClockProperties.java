@@ -18,8 +18,8 @@ import net.jqwik.api.constraints.Size;
 
 class ClusterClockProperties {
     private static final long NOW_MS = 1_800_000_000_000L;
-    private static final long YEARS_MS = 1_000_000_000_000L;
-    private static final int MAX_SKEW_MS = 500;
+    static final long YEARS_MS = 1_000_000_000_000L;
+    static final int MAX_SKEW_MS = 500;
 
     private final AtomicLong nanos = new AtomicLong(-5);
 

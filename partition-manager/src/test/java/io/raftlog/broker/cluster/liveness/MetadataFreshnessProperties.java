@@ -11,7 +11,7 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
 class MetadataFreshnessProperties {
-    private static final int STAYS_BEHIND_AT = 50;
+    static final int STAYS_BEHIND_AT = 50;
 
     private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5);
     private final AtomicLong own = new AtomicLong();

@@ -88,6 +88,6 @@ class FailedStartTest {
 
     private void append(GroupRecord record) {
         GroupLogImage image = groups.log.image();
-        var unused = groups.log.leader().append(image.epoch(), image.endOffset(), List.of(record));
+        var _ = groups.log.leader().append(image.epoch(), image.endOffset(), List.of(record));
     }
 }

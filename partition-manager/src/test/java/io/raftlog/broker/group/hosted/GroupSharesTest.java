@@ -43,7 +43,7 @@ class GroupSharesTest extends KafkaGroupRequests {
     private static final Caller FLOODER = user("flooder");
     private static final Caller SHOP = user("shop");
 
-    private enum Flood {
+    enum Flood {
         SDK_COMMIT,
         SDK_JOIN,
         KAFKA_COMMIT,

@@ -136,7 +136,7 @@ class ProduceStreamHandlerTest {
             responses.add(producer.nextResponse());
         }
         producer.end();
-        responses.sort(Comparator.comparing(ProduceResponse::getCorrelationId));
+        responses.sort(Comparator.comparingLong(ProduceResponse::getCorrelationId));
         assertThat(responses).extracting(ProduceResponse::getCorrelationId).containsExactly(7L, 8L, 9L);
         assertThat(responses.get(0).getBaseOffset()).isZero();
         assertThat(responses.get(1).getError().getCode()).isEqualTo(ErrorCode.INVALID_RECORD.id());

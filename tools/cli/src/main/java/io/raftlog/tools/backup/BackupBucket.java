@@ -349,7 +349,7 @@ public final class BackupBucket implements BackupStore {
                 } catch (NoSuchFileException | CommandFailure missingOrDamaged) {
                     continue;
                 }
-                if (key.endsWith(MANIFEST) && previous.get(previous.size() - 1).covers(selection)) {
+                if (key.endsWith(MANIFEST) && previous.getLast().covers(selection)) {
                     return;
                 }
             }

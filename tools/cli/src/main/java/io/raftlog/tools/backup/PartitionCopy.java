@@ -66,7 +66,7 @@ final class PartitionCopy {
         long end = Workers.await(copies.endOffset(id));
         files.addAll(target.reuse(first));
         removeDiverged(end);
-        next = files.isEmpty() ? first : files.get(files.size() - 1).end();
+        next = files.isEmpty() ? first : files.getLast().end();
         return end;
     }
 
@@ -99,7 +99,7 @@ final class PartitionCopy {
      */
     private void removeDiverged(long end) throws Exception {
         while (!files.isEmpty()) {
-            RecordFile last = files.get(files.size() - 1);
+            RecordFile last = files.getLast();
             if (last.end() <= end && matchesPartition(last)) {
                 return;
             }

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
             "zsh:   autoload -U +X bashcompinit && bashcompinit; source <(raftlog completion zsh)"
         })
 final class CompletionCommand extends Subcommand {
-    private enum Shell {
+    enum Shell {
         BASH,
         ZSH;
 

@@ -43,9 +43,7 @@ final class FetchedSpans {
                 position += batch.sizeInBytes();
                 if (!batch.isValid()) {
                     // The checksum covers the number of offsets, so only the next batch tells where this one ends.
-                    long base = spans.isEmpty()
-                            ? offset
-                            : spans.get(spans.size() - 1).nextOffset();
+                    long base = spans.isEmpty() ? offset : spans.getLast().nextOffset();
                     ByteBuffer rest = records.buffer().position(position);
                     long next = rest.remaining() >= Long.BYTES && batch.magic() >= 2 ? rest.getLong() : 0;
                     spans.add(new Span.Invalid(base, Math.max(base + 1, next), "its checksum is wrong"));
@@ -66,7 +64,7 @@ final class FetchedSpans {
                 }
             }
         } catch (KafkaException | CorruptBatchException | IllegalArgumentException e) {
-            long base = spans.isEmpty() ? offset : spans.get(spans.size() - 1).nextOffset();
+            long base = spans.isEmpty() ? offset : spans.getLast().nextOffset();
             spans.add(new Span.Invalid(base, base + 1, String.valueOf(e.getMessage())));
         }
         return spans;

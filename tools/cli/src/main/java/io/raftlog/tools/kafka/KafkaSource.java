@@ -208,23 +208,24 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
                 return Optional.empty();
             }
             String source = "the source " + servers;
-            if (cause instanceof AuthenticationException) {
-                throw CommandFailure.of(
-                        ErrorCode.AUTHENTICATION_FAILED,
-                        source + " refuses the login: " + cause.getMessage(),
-                        "check --from-config");
-            } else if (cause instanceof AuthorizationException) {
-                throw CommandFailure.of(
-                        ErrorCode.NOT_AUTHORIZED,
-                        source + " denies a request: " + cause.getMessage(),
-                        "the permissions are listed in docs/how-to/migrate.md");
-            } else if (cause instanceof TimeoutException) {
-                throw CommandFailure.of(
-                        ErrorCode.UNREACHABLE,
-                        source + " does not respond",
-                        "--from names a port of Kafka's protocol; for TLS or SASL, add --from-config FILE");
+            switch (cause) {
+                case AuthenticationException _ ->
+                    throw CommandFailure.of(
+                            ErrorCode.AUTHENTICATION_FAILED,
+                            source + " refuses the login: " + cause.getMessage(),
+                            "check --from-config");
+                case AuthorizationException _ ->
+                    throw CommandFailure.of(
+                            ErrorCode.NOT_AUTHORIZED,
+                            source + " denies a request: " + cause.getMessage(),
+                            "the permissions are listed in docs/how-to/migrate.md");
+                case TimeoutException _ ->
+                    throw CommandFailure.of(
+                            ErrorCode.UNREACHABLE,
+                            source + " does not respond",
+                            "--from names a port of Kafka's protocol; for TLS or SASL, add --from-config FILE");
+                default -> throw CommandFailure.failed(source + " has failed: " + cause);
             }
-            throw CommandFailure.failed(source + " has failed: " + cause);
         }
     }
 
@@ -353,7 +354,7 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
                     isQueue(group),
                     read.isPresent() || !isQueue(group)));
         }
-        return groups;
+        return List.copyOf(groups);
     }
 
     private static ConfigResource groupResource(GroupListing group) {
@@ -450,7 +451,7 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
             addresses.add(address.apply(ConfigKeys.ADVERTISED)
                     .orElse(new NodeAddress(node.host(), listen.get().port())));
         }
-        return addresses;
+        return List.copyOf(addresses);
     }
 
     /** Whether the connections have neither TLS nor a login. */

@@ -89,7 +89,7 @@ public final class AccessSync {
 
     private Set<Long> readCopied() throws Exception {
         List<Copied> all = store.read(key, Copied.class);
-        return all.isEmpty() ? Set.of() : all.get(all.size() - 1).hashes();
+        return all.isEmpty() ? Set.of() : all.getLast().hashes();
     }
 
     private static long hashOf(Object entry) {

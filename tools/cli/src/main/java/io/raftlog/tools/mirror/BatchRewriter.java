@@ -65,7 +65,7 @@ public final class BatchRewriter {
 
     private static boolean continues(List<RecordBatch> run, Span.Records next) {
         RecordBatch batch = next.batch();
-        RecordBatch last = run.isEmpty() ? null : run.get(run.size() - 1);
+        RecordBatch last = run.isEmpty() ? null : run.getLast();
         return batch.sizeInBytes() <= MAX_TINY_BYTES
                 && batch.count() == batch.offsets()
                 && (last == null

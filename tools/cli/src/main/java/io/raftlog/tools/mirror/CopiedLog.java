@@ -81,7 +81,10 @@ record CopiedLog(Copies copies, TopicPartition name, PartitionId id) {
                 ? topic.partitions().get(id.partition()).replicas().size()
                 : 1;
         long deadline = clock.nanoTime() + COMPACTION_TIMEOUT.toNanos();
-        while (point > 0) {
+        if (point <= 0) {
+            return point;
+        }
+        while (true) {
             List<CompactionReport.Replica> replicas = Workers.await(admin.compaction(topic.name())).replicas().stream()
                     .filter(replica -> replica.partition() == id.partition())
                     .toList();
@@ -90,7 +93,7 @@ record CopiedLog(Copies copies, TopicPartition name, PartitionId id) {
             }
             if (replicas.size() >= needed
                     && replicas.stream().allMatch(replica -> replica.firstUncleanableOffset() == 0)) {
-                break;
+                return point;
             }
             if (clock.nanoTime() - deadline > 0) {
                 throw CommandFailure.of(
@@ -100,7 +103,6 @@ record CopiedLog(Copies copies, TopicPartition name, PartitionId id) {
             }
             clock.sleep(POLL_INTERVAL);
         }
-        return point;
     }
 
     static byte @Nullable [] bytesOf(@Nullable ByteBuffer buffer) {

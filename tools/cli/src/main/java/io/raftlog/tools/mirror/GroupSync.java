@@ -177,7 +177,7 @@ public final class GroupSync {
                 }
             }
         }
-        return lines;
+        return List.copyOf(lines);
     }
 
     /** Returns a line for each group that is elsewhere on the target, although it was just committed. */

@@ -30,7 +30,7 @@ final class ClusterPlan {
 
     static ClusterState of(LocalCluster.Layout layout) {
         List<Integer> ports = FreePorts.find(layout.firstPort(), layout.nodes());
-        int raftFrom = Math.max(layout.firstPort() + RAFT_PORT_OFFSET, ports.get(ports.size() - 1) + 1);
+        int raftFrom = Math.max(layout.firstPort() + RAFT_PORT_OFFSET, ports.getLast() + 1);
         List<Integer> raftPorts = FreePorts.find(raftFrom, layout.nodes());
         List<Integer> kafkaPorts = kafkaPorts(layout.firstPort(), layout.nodes());
         List<Integer> httpPorts = httpPorts(layout.firstPort(), layout.nodes());

@@ -445,11 +445,6 @@ public final class LocalCluster implements AutoCloseable {
         return LogTail.of(node(id).logFile(), lines);
     }
 
-    /**
-     * Starts these nodes and waits until all are ready. On failure, the nodes that this call started are stopped again.
-     *
-     * @return the nodes that the cluster has removed
-     */
     /** Starts a stopped node without waiting for it, because it may be unable to become ready before others do. */
     public void launch(int id) {
         try (ClusterDirectory.Lock lock = lock()) {
@@ -457,6 +452,11 @@ public final class LocalCluster implements AutoCloseable {
         }
     }
 
+    /**
+     * Starts these nodes and waits until all are ready. On failure, the nodes that this call started are stopped again.
+     *
+     * @return the nodes that the cluster has removed
+     */
     private List<Integer> startNodes(List<Integer> ids, Duration timeout, Consumer<NodeReady> progress) {
         return startNodes(ids, started -> {
             List<NodeAddress> addresses =

@@ -35,7 +35,7 @@ import java.util.Set;
 /** Translates the coordinator's responses about groups to values of the admin API. */
 final class GroupDescriptions {
     private static final Comparator<TopicPartition> BY_NAME =
-            Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition);
+            Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
 
     private GroupDescriptions() {}
 

@@ -380,18 +380,12 @@ public final class RoutedAdmin implements Admin {
         scope.topics()
                 .forEach((topic, partitions) -> request.addTopics(
                         TopicToReset.newBuilder().setTopic(topic).addAllPartitions(partitions)));
-        if (target instanceof OffsetReset.Target.Beginning) {
-            request.setEarliest(true);
-        } else if (target instanceof OffsetReset.Target.End) {
-            request.setLatest(true);
-        } else if (target instanceof OffsetReset.Target.Offset to) {
-            request.setOffset(to.offset());
-        } else if (target instanceof OffsetReset.Target.Time to) {
-            request.setTimestamp(to.time().toEpochMilli());
-        } else if (target instanceof OffsetReset.Target.By by) {
-            request.setShiftBy(by.records());
-        } else {
-            throw new AssertionError(target);
+        switch (target) {
+            case OffsetReset.Target.Beginning _ -> request.setEarliest(true);
+            case OffsetReset.Target.End _ -> request.setLatest(true);
+            case OffsetReset.Target.Offset to -> request.setOffset(to.offset());
+            case OffsetReset.Target.Time to -> request.setTimestamp(to.time().toEpochMilli());
+            case OffsetReset.Target.By by -> request.setShiftBy(by.records());
         }
         return reset(request.build());
     }

@@ -115,7 +115,7 @@ final class PartitionLane {
     }
 
     Optional<ProducerBatch> newest() {
-        return pending.isEmpty() ? Optional.empty() : Optional.of(pending.get(pending.size() - 1));
+        return pending.isEmpty() ? Optional.empty() : Optional.of(pending.getLast());
     }
 
     /**

@@ -256,7 +256,7 @@ public final class QueueFetcher {
         source.kept = null;
         if (last != null
                 && last.bytes() >= MIN_KEPT_BYTES
-                && last.records().get(last.records().size() - 1).offset() >= end
+                && last.records().getLast().offset() >= end
                 && keptBytes() < MAX_KEPT_BYTES) {
             source.kept = last;
         }

@@ -93,7 +93,7 @@ public final class QueueJobs {
                 }
             } finally {
                 attach(null);
-                var unused = Thread.interrupted();
+                var _ = Thread.interrupted();
             }
         }
 

@@ -75,16 +75,11 @@ public final class ClientWire {
 
     static ListOffsetsRequest encode(PartitionId partition, OffsetQuery query) {
         ListOffsetsPartition.Builder request = ListOffsetsPartition.newBuilder().setPartition(encode(partition));
-        if (query instanceof OffsetQuery.Earliest) {
-            request.setEarliest(true);
-        } else if (query instanceof OffsetQuery.Latest) {
-            request.setLatest(true);
-        } else if (query instanceof OffsetQuery.HighWatermark) {
-            request.setHighWatermark(true);
-        } else if (query instanceof OffsetQuery.AtTime at) {
-            request.setTimestamp(at.timestampMs());
-        } else {
-            throw new AssertionError(query);
+        switch (query) {
+            case OffsetQuery.Earliest _ -> request.setEarliest(true);
+            case OffsetQuery.Latest _ -> request.setLatest(true);
+            case OffsetQuery.HighWatermark _ -> request.setHighWatermark(true);
+            case OffsetQuery.AtTime at -> request.setTimestamp(at.timestampMs());
         }
         return ListOffsetsRequest.newBuilder().addPartitions(request).build();
     }

@@ -157,20 +157,23 @@ final class GroupSessionSimulation {
             return;
         }
         AssignmentChange change = member.changes.poll();
-        if (change instanceof AssignmentChange.Assigned assigned) {
-            assertThat(member.reading).doesNotContainAnyElementsOf(assigned.partitions());
-            member.reading.addAll(assigned.partitions());
-        } else if (change instanceof AssignmentChange.Revoked revoked) {
-            assertThat(member.reading).containsAll(revoked.partitions());
-            assertThat(member.stopping).doesNotContainAnyElementsOf(revoked.partitions());
-            member.stopping.addAll(revoked.partitions());
-        } else if (change instanceof AssignmentChange.Lost lost) {
-            assertThat(lost.partitions()).containsAll(member.reading);
-            member.reading.clear();
-            member.stopping.clear();
-            member.changes.addAll(member.state.released(lost.partitions()));
-        } else {
-            assertThat(change).isNull();
+        switch (change) {
+            case AssignmentChange.Assigned assigned -> {
+                assertThat(member.reading).doesNotContainAnyElementsOf(assigned.partitions());
+                member.reading.addAll(assigned.partitions());
+            }
+            case AssignmentChange.Revoked revoked -> {
+                assertThat(member.reading).containsAll(revoked.partitions());
+                assertThat(member.stopping).doesNotContainAnyElementsOf(revoked.partitions());
+                member.stopping.addAll(revoked.partitions());
+            }
+            case AssignmentChange.Lost lost -> {
+                assertThat(lost.partitions()).containsAll(member.reading);
+                member.reading.clear();
+                member.stopping.clear();
+                member.changes.addAll(member.state.released(lost.partitions()));
+            }
+            default -> assertThat(change).isNull();
         }
     }
 

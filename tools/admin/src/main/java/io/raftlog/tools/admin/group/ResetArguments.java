@@ -31,18 +31,16 @@ public record ResetArguments(String group, @Nullable String to, long by, List<St
         } catch (IllegalArgumentException e) {
             throw CommandFailure.usage("--to: " + e.getMessage());
         }
-        if (position instanceof LogPosition.Start) {
-            return new OffsetReset.Target.Beginning();
-        } else if (position instanceof LogPosition.End) {
-            return new OffsetReset.Target.End();
-        } else if (position instanceof LogPosition.Offset exact) {
-            return new OffsetReset.Target.Offset(exact.offset());
-        } else if (position instanceof LogPosition.Time at) {
-            return new OffsetReset.Target.Time(at.time());
-        }
-        throw CommandFailure.usage(
-                "--to " + to + " is relative to the end offset, which is not supported here",
-                "to shift the committed offsets:  --by " + to);
+        return switch (position) {
+            case LogPosition.Start _ -> new OffsetReset.Target.Beginning();
+            case LogPosition.End _ -> new OffsetReset.Target.End();
+            case LogPosition.Offset exact -> new OffsetReset.Target.Offset(exact.offset());
+            case LogPosition.Time at -> new OffsetReset.Target.Time(at.time());
+            default ->
+                throw CommandFailure.usage(
+                        "--to " + to + " is relative to the end offset, which is not supported here",
+                        "to shift the committed offsets:  --by " + to);
+        };
     }
 
     public OffsetReset.Scope scope() {

@@ -63,25 +63,19 @@ public final class ReadingRange {
     /** Resolves one position to an offset for each partition. */
     public static Map<TopicPartition, Long> offsets(
             Consumer<?, ?> consumer, Collection<TopicPartition> partitions, LogPosition position) {
-        if (position instanceof LogPosition.Start) {
-            return consumer.beginningOffsets(partitions);
-        }
-        if (position instanceof LogPosition.End) {
-            return consumer.endOffsets(partitions);
-        }
-        if (position instanceof LogPosition.Offset exact) {
-            return all(partitions, exact.offset());
-        }
-        if (position instanceof LogPosition.BeforeEnd back) {
-            Map<TopicPartition, Long> first = consumer.beginningOffsets(partitions);
-            Map<TopicPartition, Long> offsets = new HashMap<>(consumer.endOffsets(partitions));
-            offsets.replaceAll((partition, end) -> Math.max(first.getOrDefault(partition, 0L), end - back.records()));
-            return offsets;
-        }
-        if (position instanceof LogPosition.Time at) {
-            return atTime(consumer, partitions, at.time());
-        }
-        throw new AssertionError(position);
+        return switch (position) {
+            case LogPosition.Start _ -> consumer.beginningOffsets(partitions);
+            case LogPosition.End _ -> consumer.endOffsets(partitions);
+            case LogPosition.Offset exact -> all(partitions, exact.offset());
+            case LogPosition.BeforeEnd back -> {
+                Map<TopicPartition, Long> first = consumer.beginningOffsets(partitions);
+                Map<TopicPartition, Long> offsets = new HashMap<>(consumer.endOffsets(partitions));
+                offsets.replaceAll(
+                        (partition, end) -> Math.max(first.getOrDefault(partition, 0L), end - back.records()));
+                yield offsets;
+            }
+            case LogPosition.Time at -> atTime(consumer, partitions, at.time());
+        };
     }
 
     /** The first offset of each partition at or after this time, or the end offset if no record is that recent. */

@@ -117,7 +117,7 @@ final class PartitionScan {
             if (batches.isEmpty()) {
                 return;
             }
-            long end = batches.get(batches.size() - 1).nextOffset();
+            long end = batches.getLast().nextOffset();
             long bytes = batches.stream().mapToLong(RecordBatch::sizeInBytes).sum();
             window = Math.max(1, (long) (0.75 * (end - start) * readBytes / bytes));
             if (end >= unscanned.to()) {
@@ -177,7 +177,7 @@ final class PartitionScan {
             }
             if (records.size() > MAX_DECODED_RECORDS) {
                 complete = false;
-                var unused = forward ? records.removeLast() : records.removeFirst();
+                var _ = forward ? records.removeLast() : records.removeFirst();
             }
         }
         while (!records.isEmpty()) {

@@ -53,7 +53,7 @@ public record FutureRecord(int partition, long offset, String timestamp) {
             // Ignore the failure, because the topic description already reports the unavailable leader.
             return List.of();
         }
-        return found;
+        return List.copyOf(found);
     }
 
     public List<String> lines(String topic) {

@@ -187,7 +187,7 @@ public final class PartitionCommand {
             }
             List<String> lines = new ArrayList<>(List.of("would cancel (nothing changed yet)"));
             lines.addAll(MovingSubcommand.table(moves));
-            return lines;
+            return List.copyOf(lines);
         }
     }
 

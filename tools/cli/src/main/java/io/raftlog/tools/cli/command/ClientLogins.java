@@ -88,7 +88,7 @@ public final class ClientLogins {
         ClientConfig config = new Profile(settings).clientConfig();
         if (config.credentials() instanceof Credentials.Token token) {
             // The client would retry an unreadable or malformed file until the timeout.
-            var unused = token.tokens().get();
+            var _ = token.tokens().get();
         }
         if (securityFile == null || (hasLogin(profile) && settings.containsKey(Profile.Key.TLS_CA))) {
             return config;

@@ -69,23 +69,22 @@ record GroupConsumeLoop(
         try {
             // If leaving the group times out, exit anyway. The coordinator removes the member after its session
             // timeout.
-            var unused = left.await(LEAVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            var _ = left.await(LEAVE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
     static StartFrom start(LogPosition from, String group) {
-        if (from instanceof LogPosition.Start) {
-            return StartFrom.beginning();
-        } else if (from instanceof LogPosition.End) {
-            return StartFrom.end();
-        } else if (from instanceof LogPosition.Time at) {
-            return StartFrom.at(at.time());
-        }
-        throw CommandFailure.usage(
-                "--from is where a new group begins: start, end or @TIME",
-                "to move an existing group:  " + ShellCommand.of("group reset-offsets", group));
+        return switch (from) {
+            case LogPosition.Start _ -> StartFrom.beginning();
+            case LogPosition.End _ -> StartFrom.end();
+            case LogPosition.Time at -> StartFrom.at(at.time());
+            default ->
+                throw CommandFailure.usage(
+                        "--from is where a new group begins: start, end or @TIME",
+                        "to move an existing group:  " + ShellCommand.of("group reset-offsets", group));
+        };
     }
 
     private void read(

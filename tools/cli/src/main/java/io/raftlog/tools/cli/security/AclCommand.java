@@ -295,7 +295,7 @@ public final class AclCommand {
     }
 
     /** Parses the constants of an enum, and lists them for the help and for completion. */
-    private abstract static class Constants<T extends Enum<T>> implements ITypeConverter<T>, Iterable<String> {
+    abstract static class Constants<T extends Enum<T>> implements ITypeConverter<T>, Iterable<String> {
         private final List<T> constants;
 
         Constants(T[] constants) {

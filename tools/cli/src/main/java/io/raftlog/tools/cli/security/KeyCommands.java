@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
 final class KeyCommands {
     private KeyCommands() {}
 
-    private abstract static class FileCommand extends Subcommand {
+    abstract static class FileCommand extends Subcommand {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "FILE",

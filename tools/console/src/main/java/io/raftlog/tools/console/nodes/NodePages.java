@@ -55,7 +55,7 @@ public final class NodePages {
         List<NodeView> nodes = RaftPicture.of(cluster).nodes().stream()
                 .sorted(Comparator.comparing(
                                 (RaftPicture.Node node) -> node.trouble().isEmpty())
-                        .thenComparing(RaftPicture.Node::id))
+                        .thenComparingInt(RaftPicture.Node::id))
                 .map(node -> view(node, placement))
                 .toList();
         var view = new All(

@@ -78,9 +78,7 @@ public record Overview(
     /** The current records per second; a dash until there are two samples. */
     public String rate() {
         List<Chart.Point> points = chart().points();
-        return points.isEmpty()
-                ? "–"
-                : Chart.abbreviate(points.get(points.size() - 1).value());
+        return points.isEmpty() ? "–" : Chart.abbreviate(points.getLast().value());
     }
 
     public Chart chart() {

@@ -52,8 +52,7 @@ public record ElectionWave(List<Election> elections, boolean partial) {
                     election.cause(),
                     election.cause() == Election.Cause.FAILOVER ? election.formerLeader() : OptionalInt.empty());
             List<Election> wave = latest.get(key);
-            if (wave == null
-                    || election.time().isAfter(wave.get(wave.size() - 1).time().plus(MAX_GAP))) {
+            if (wave == null || election.time().isAfter(wave.getLast().time().plus(MAX_GAP))) {
                 wave = new ArrayList<>();
                 waves.add(wave);
                 latest.put(key, wave);
@@ -73,7 +72,7 @@ public record ElectionWave(List<Election> elections, boolean partial) {
 
     /** When the last election was won. */
     public Instant time() {
-        return elections.get(elections.size() - 1).time();
+        return elections.getLast().time();
     }
 
     public Election.Cause cause() {

@@ -99,7 +99,7 @@ public record RaftPicture(Instant time, List<Node> nodes, List<RaftGroup> groups
                                 leads.getOrDefault(node.nodeId(), 0),
                                 replicas.getOrDefault(node.nodeId(), 0),
                                 node.silent() ? silence(node, cluster) : Optional.empty()))
-                        .sorted(Comparator.comparing(Node::rack).thenComparing(Node::id))
+                        .sorted(Comparator.comparing(Node::rack).thenComparingInt(Node::id))
                         .toList(),
                 groups,
                 ElectionWave.of(ReportedGroups.elections(statuses)));

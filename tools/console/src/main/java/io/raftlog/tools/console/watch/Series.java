@@ -31,8 +31,7 @@ public final class Series {
         }
         samples.removeIf(old -> old.time().isBefore(sample.time().minus(Rates.HISTORY))
                 || old.time().isAfter(sample.time()));
-        if (samples.isEmpty()
-                || !samples.get(samples.size() - 1).time().plus(MIN_INTERVAL).isAfter(sample.time())) {
+        if (samples.isEmpty() || !samples.getLast().time().plus(MIN_INTERVAL).isAfter(sample.time())) {
             samples.add(sample);
         }
         return List.copyOf(samples);

@@ -146,7 +146,7 @@ public record Chart(String unit, List<Point> points, List<Mark> marks, Instant n
     public String description() {
         return points.isEmpty()
                 ? "no values yet"
-                : unit + ": " + abbreviate(points.get(points.size() - 1).value()) + " (" + nowLabel + "), at most "
+                : unit + ": " + abbreviate(points.getLast().value()) + " (" + nowLabel + "), at most "
                         + abbreviate(
                                 points.stream().mapToDouble(Point::value).max().orElseThrow());
     }
