@@ -14,6 +14,7 @@ public final class InvariantViolations {
             "AssertionError",
             "ClassCastException",
             "IndexOutOfBoundsException",
+            "NoSuchElementException",
             "ConcurrentModificationException",
             "ArithmeticException",
             "NegativeArraySizeException",
