@@ -54,6 +54,6 @@ class CodecLibrariesTest {
 
         assertThat(process.waitFor()).isZero();
         assertThat(printed)
-                .containsExactly("none works", "gzip works", "snappy is refused", "lz4 works", "zstd is refused");
+                .containsExactly("none works", "gzip works", "snappy works", "lz4 works", "zstd is refused");
     }
 }

@@ -173,7 +173,7 @@ final class GroupSessionSimulation {
                 member.stopping.clear();
                 member.changes.addAll(member.state.released(lost.partitions()));
             }
-            default -> assertThat(change).isNull();
+            case null, default -> assertThat(change).isNull();
         }
     }
 
