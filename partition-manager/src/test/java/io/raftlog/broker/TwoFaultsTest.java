@@ -96,6 +96,9 @@ class TwoFaultsTest {
 
     @Test
     void recordsThatTheOthersHaveLostUnnoticedAreKeptAsideAndReported() throws Exception {
+        // Two histories of one term are compared only while the Raft logs have them: see the known gaps.
+        nodes.with(Map.of("scrub.interval.ms", "500", "checkpoint.interval.ms", "600000"))
+                .restartAll();
         nodes.stop(3);
         nodes.stop(2);
         nodes.files(2).takeSnapshot();
@@ -112,18 +115,20 @@ class TwoFaultsTest {
 
         eventually().ignoreExceptions().untilAsserted(() -> {
             nodes.supervise();
+            // The notice alone may be about the metadata, which can diverge too.
+            try (Stream<Path> kept = Files.walk(nodes.files(1).root().resolve("diverged"))) {
+                assertThat(kept.filter(file -> file.toString().endsWith(".log")))
+                        .singleElement()
+                        .satisfies(log -> assertThat(log)
+                                .content(StandardCharsets.ISO_8859_1)
+                                .contains("the last copy"));
+            }
             assertThat(nodes.status(1).getNoticesList())
                     .extracting(Notice::getCode)
                     .containsExactly(ErrorCode.REPLICA_DIVERGED.id());
             assertThat(nodes.status(1).getReady()).isTrue();
             assertThat(nodes.replica(1, orders).orElseThrow().getLeaderId()).isPositive();
         });
-        try (Stream<Path> kept = Files.walk(nodes.files(1).root().resolve("diverged"))) {
-            assertThat(kept.filter(file -> file.toString().endsWith(".log")))
-                    .singleElement()
-                    .satisfies(log ->
-                            assertThat(log).content(StandardCharsets.ISO_8859_1).contains("the last copy"));
-        }
         nodes.move("orders", 0, List.of(1, 2, 3));
         eventually().until(() -> nodes.leaderOf(orders) == 1);
         assertThat(nodes.readAll(orders)).isEqualTo(acknowledged);

@@ -79,10 +79,8 @@ public final class RollbackGuard {
             if (witness.isPresent() && !restart.isDone()) {
                 quarantineStale(witness.get());
             }
-            for (var diverged : Map.copyOf(host.activity().diverged()).entrySet()) {
-                if (!restart.isDone()) {
-                    keepAside(diverged.getKey(), diverged.getValue());
-                }
+            if (!restart.isDone()) {
+                keepDivergedAside();
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -162,6 +160,17 @@ public final class RollbackGuard {
                 .isPresent();
     }
 
+    /** Restarts only after the last replica, because a divergence may be undetectable once the Raft logs are purged. */
+    private void keepDivergedAside() throws IOException {
+        Map<UUID, String> diverged = Map.copyOf(host.activity().diverged());
+        for (var replica : diverged.entrySet()) {
+            keepAside(replica.getKey(), replica.getValue());
+        }
+        if (diverged.containsKey(metadata.groupId())) {
+            restart.complete(null);
+        }
+    }
+
     private void keepAside(UUID group, String reason) throws IOException {
         long index = host.position(group).map(at -> at.last().index()).orElse(0L);
         // The files are kept first, because a quarantined replica may be deleted at once. Its Raft log is complete only
@@ -169,9 +178,6 @@ public final class RollbackGuard {
         directory.keepDiverged(group, partitionOf(group), index);
         quarantine(group, reason + "; its files are kept in " + directory.diverged());
         directory.keepDiverged(group, partitionOf(group), index);
-        if (partitionOf(group).isEmpty()) {
-            restart.complete(null);
-        }
     }
 
     private void quarantine(UUID group, String reason) throws IOException {
