@@ -53,7 +53,6 @@ class CodecLibrariesTest {
                 .toList();
 
         assertThat(process.waitFor()).isZero();
-        assertThat(printed)
-                .containsExactly("none works", "gzip works", "snappy works", "lz4 works", "zstd is refused");
+        assertThat(printed).containsExactly("none works", "gzip works", "snappy works", "lz4 works", "zstd is refused");
     }
 }
