@@ -96,9 +96,6 @@ class TwoFaultsTest {
 
     @Test
     void recordsThatTheOthersHaveLostUnnoticedAreKeptAsideAndReported() throws Exception {
-        // Two histories of one term are compared only while the Raft logs have them: see the known gaps.
-        nodes.with(Map.of("scrub.interval.ms", "500", "checkpoint.interval.ms", "600000"))
-                .restartAll();
         nodes.stop(3);
         nodes.stop(2);
         nodes.files(2).takeSnapshot();

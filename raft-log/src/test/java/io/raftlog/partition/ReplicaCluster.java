@@ -145,6 +145,13 @@ final class ReplicaCluster implements AutoCloseable {
         return quarantined;
     }
 
+    /** The running nodes whose replica has found that its history differs from its leader's. */
+    List<Integer> diverged() {
+        return hosts.keySet().stream()
+                .filter(node -> hosts.get(node).activity().diverged().containsKey(partition.asUuid()))
+                .toList();
+    }
+
     Path nodeDirectory(int node) {
         return directory.resolve("node-" + node);
     }

@@ -1,10 +1,26 @@
 package io.raftlog.raft.checkpoint;
 
+import java.util.function.LongPredicate;
 import java.util.function.LongUnaryOperator;
 
 /** Decides which entries of a Raft log can be purged. */
 final class PurgePlan {
     private PurgePlan() {}
+
+    /**
+     * Returns the index of the last command up to {@code index}, inclusive; {@code index} itself if the log has none. Only a
+     * command has a {@linkplain io.raftlog.raft.transport.LogMatching fingerprint}, so a log should begin with one.
+     *
+     * @param start the index of the log's first entry
+     */
+    static long lastCommand(long start, long index, LongPredicate isCommand) {
+        for (long candidate = index; candidate >= start; candidate--) {
+            if (isCommand.test(candidate)) {
+                return candidate;
+            }
+        }
+        return index;
+    }
 
     /**
      * Returns the first index to keep. The last entry is always kept, because elections compare its term and index.

@@ -51,7 +51,8 @@ final class RaftLogPurge {
             return false;
         }
         long purgeable = machine.purgeable(checkpoint);
-        long neededFrom = Math.max(minCommitIndex(division), abandonedThrough(start, purgeable, log, nowNanos) + 1);
+        long lagging = Math.max(minCommitIndex(division), abandonedThrough(start, purgeable, log, nowNanos) + 1);
+        long neededFrom = PurgePlan.lastCommand(start, Math.min(lagging, purgeable), index -> isCommand(log, index));
         long keepFrom = PurgePlan.keepFrom(
                 start, log.getNextIndex(), index -> sizeOf(log, index), purgeable, neededFrom, lagBytes);
         if (keepFrom == start) {
@@ -64,6 +65,11 @@ final class RaftLogPurge {
         }
         notifyStateMachine();
         return true;
+    }
+
+    private static boolean isCommand(RaftLog log, long index) {
+        LogEntryProto entry = RaftLogCommands.entry(log, index);
+        return entry != null && entry.hasStateMachineLogEntry();
     }
 
     private static long sizeOf(RaftLog log, long index) {

@@ -326,7 +326,7 @@ public class RatisStateMachine extends BaseStateMachine
                         replica.getRaftLog(),
                         mark.committed(),
                         replica.getInfo().getCurrentTerm())
-                .ifPresent(entry -> diverged("its Raft log conflicts with " + entry + " of the leader"));
+                .ifPresent(entry -> diverged("its Raft log conflicts with the leader's at " + entry));
         requireNotDiverged();
         if (request.getEntriesCount() > 0) {
             new IncomingAppend(request, replica, getLastAppliedTermIndex()).validate(machine);

@@ -269,6 +269,15 @@ final class FollowerProgress {
         pausedUntilNanos = nowNanos + SNAPSHOT_POLL_NANOS;
     }
 
+    /**
+     * Records that the follower needs no snapshot, because its own checkpoint reaches to the leader's log. Nothing was compared, so the
+     * match index stays until the follower accepts a request.
+     */
+    void onSnapshotNotNeeded(long checkpointIndex) {
+        failures = 0;
+        beginRun(checkpointIndex + 1);
+    }
+
     void onSnapshotInstalled(long lastIndex) {
         failures = 0;
         matchIndex = lastIndex;

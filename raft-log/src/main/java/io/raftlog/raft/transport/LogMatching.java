@@ -6,7 +6,9 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks a leader's append against two properties of Raft (figure 3): entries with the same index and term are equal, and a
@@ -15,24 +17,46 @@ import org.apache.ratis.server.raftlog.RaftLog;
  *
  * <p>A forgotten vote lets two leaders use the same term, so terms alone do not show that two logs match. Until a follower
  * has accepted an append, the leader therefore adds a fingerprint of the preceding command. It travels in the envelope's
- * {@code timeoutMs}, which Ratis uses only for clients.
+ * {@code timeoutMs}, which Ratis uses only for clients. If the follower has asked to continue beyond the end of the leader's log, there
+ * is no such command, and that field has the negated index of the entry that the leader lacks.
  */
 public final class LogMatching {
-    private static final long UNKNOWN = 0;
+    static final long UNKNOWN = 0;
 
     private LogMatching() {}
 
-    static AppendEntriesRequestProto withFingerprint(AppendEntriesRequestProto append, RaftLog log) throws IOException {
-        long fingerprint = append.hasPreviousLog()
-                ? fingerprint(log, append.getPreviousLog().getIndex())
-                : UNKNOWN;
-        return append.toBuilder()
-                .setServerRequest(append.getServerRequest().toBuilder().setTimeoutMs(fingerprint))
-                .build();
+    /**
+     * Returns the fingerprint for a leader's next request.
+     *
+     * @param previous the entry that the request names as the previous one, if any
+     * @param nextIndex the index with which the follower continues
+     */
+    static long fingerprintFor(RaftLog log, @Nullable TermIndex previous, long nextIndex) throws IOException {
+        if (previous != null) {
+            return fingerprint(log, previous.getIndex());
+        }
+        return nextIndex > log.getNextIndex() ? -(nextIndex - 1) : UNKNOWN;
+    }
+
+    static AppendEntriesRequestProto withFingerprint(AppendEntriesRequestProto append, long fingerprint) {
+        return fingerprint == UNKNOWN
+                ? append
+                : append.toBuilder()
+                        .setServerRequest(append.getServerRequest().toBuilder().setTimeoutMs(fingerprint))
+                        .build();
+    }
+
+    /** Whether the request says anything about the leader's log. A plain heartbeat does not. */
+    static boolean namesEntry(AppendEntriesRequestProto append) {
+        return append.getEntriesCount() > 0 || append.hasPreviousLog() || fingerprintOf(append) != UNKNOWN;
+    }
+
+    private static long fingerprintOf(AppendEntriesRequestProto append) {
+        return append.getServerRequest().getTimeoutMs();
     }
 
     /**
-     * Returns an entry of the leader that shows that the follower's log has diverged; empty if there is none.
+     * Returns the entry at which the follower's log differs from the leader's; empty if the request shows no difference.
      *
      * @param committed an entry that the follower knows to be committed
      * @param currentTerm the follower's term, read after {@code committed}
@@ -50,8 +74,12 @@ public final class LogMatching {
             // The leader has committed an entry of an earlier term at that index. This replica's reply would depose it.
             return Optional.of(previous);
         }
-        long claimed = append.getServerRequest().getTimeoutMs();
-        if (claimed != UNKNOWN && termAt(log, previous.index()) == previous.term()) {
+        long claimed = fingerprintOf(append);
+        if (claimed < 0 && committed.index() >= -claimed && committed.term() == append.getLeaderTerm()) {
+            // A leader has all entries of its own term, so another one has used this term too.
+            return Optional.of(committed);
+        }
+        if (claimed > 0 && termAt(log, previous.index()) == previous.term()) {
             long own = fingerprint(log, previous.index());
             if (own != UNKNOWN && own != claimed) {
                 return Optional.of(previous);

@@ -235,7 +235,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         try {
             return paused.run(group, () -> {
                 RaftServer.Division replica = server.getDivision(group);
-                if (append.getEntriesCount() > 0 || append.hasPreviousLog()) {
+                if (LogMatching.namesEntry(append)) {
                     ((AppendValidator) replica.getStateMachine()).validate(append);
                 }
                 CompletableFuture<AppendEntriesReplyProto> reply =

@@ -27,6 +27,7 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppenderBase;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
@@ -450,11 +451,14 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private void send(long run, @Nullable TermIndex previous, List<LogEntryProto> entries, long bytes)
             throws IOException {
         long callId = callIds.getAndIncrement();
-        AppendEntriesRequestProto built =
-                getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, callId);
-        AppendEntriesRequestProto message = getFollower().getMatchIndex() == RaftLog.INVALID_LOG_INDEX
-                ? LogMatching.withFingerprint(built, getRaftLog())
-                : built;
+        // The log is read first. Ratis builds no request after the end of the term, when the log may have been
+        // truncated.
+        long fingerprint = getFollower().getMatchIndex() == RaftLog.INVALID_LOG_INDEX
+                ? LogMatching.fingerprintFor(
+                        getRaftLog(), previous, getFollower().getNextIndex())
+                : LogMatching.UNKNOWN;
+        AppendEntriesRequestProto message = LogMatching.withFingerprint(
+                getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, callId), fingerprint);
         var request = new Request(
                 run,
                 callId,
@@ -564,14 +568,16 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         InstallSnapshotReplyProto reply;
         try {
             getFollower().updateLastRpcSendTime(false);
-            reply = getServerRpc().installSnapshot(newInstallSnapshotNotificationRequest(firstAvailable));
+            reply = getServerRpc()
+                    .installSnapshot(newInstallSnapshotNotificationRequest(firstComparable(firstAvailable)));
         } catch (IOException e) {
             failed(run, e);
             return;
         }
         getFollower().updateLastRpcResponseTime();
         switch (reply.getResult()) {
-            case ALREADY_INSTALLED, SNAPSHOT_INSTALLED -> {
+            case ALREADY_INSTALLED -> probeAfter(reply.getSnapshotIndex());
+            case SNAPSHOT_INSTALLED -> {
                 LOG.info("{}: the follower has a snapshot up to index {}", this, reply.getSnapshotIndex());
                 installed(reply.getSnapshotIndex());
             }
@@ -581,6 +587,32 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             }
             case NOT_LEADER -> onFollowerTerm(reply.getTerm());
             default -> pollSnapshotLater(); // The installation is in progress.
+        }
+    }
+
+    /**
+     * Returns the first entry that can be sent with its previous entry, by which the follower compares the logs. A follower that
+     * lacks even that one gets a seed, which compares the records. A seed has only applied entries, so the exception is a log that
+     * begins after the checkpoint. The checkpoint then stands for the previous entry.
+     */
+    private TermIndex firstComparable(TermIndex first) {
+        SnapshotInfo checkpoint = getServer().getStateMachine().getLatestSnapshot();
+        return first.getIndex() > RaftLog.LEAST_VALID_LOG_INDEX
+                        && checkpoint != null
+                        && checkpoint.getIndex() >= first.getIndex()
+                ? TermIndex.valueOf(first.getTerm(), first.getIndex() + 1)
+                : first;
+    }
+
+    private void probeAfter(long checkpointIndex) {
+        synchronized (progress) {
+            progress.onSnapshotNotNeeded(checkpointIndex);
+            publishIndexes();
+        }
+        getFollower().setAttemptedToInstallSnapshot();
+        if (checkpointIndex + 1 >= getRaftLog().getNextIndex()) {
+            // There is no entry to send, and a joining member waits for its match index.
+            super.triggerHeartbeat();
         }
     }
 

@@ -208,6 +208,25 @@ class GroupCheckpointsTest {
     }
 
     @Test
+    void theLastCommandOutlivesTheEntriesOfLaterElections() throws Exception {
+        stop();
+        policy = new RaftLogPolicy(1 << 20, Duration.ofDays(1), 0);
+        open();
+        submit(5);
+        stop();
+        long lastCommand = applied.getLast().index();
+        open();
+        await().until(() -> passed.getLast().index() > lastCommand);
+        stop();
+
+        policy = POLICY;
+        open();
+
+        await().until(() -> savedStartIndex() >= lastCommand);
+        assertThat(savedStartIndex()).isEqualTo(lastCommand);
+    }
+
+    @Test
     void aPurgedLogIsRefusedWithoutItsCheckpoint() throws Exception {
         submit(100);
         await().until(() -> !holdsFirstEntry());

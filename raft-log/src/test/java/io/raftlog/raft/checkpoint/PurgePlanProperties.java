@@ -3,6 +3,7 @@ package io.raftlog.raft.checkpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 import net.jqwik.api.Example;
@@ -32,6 +33,18 @@ class PurgePlanProperties {
         assertThat(PurgePlan.keepFrom(
                         start, end, index -> sizes.get((int) index - start), checkpoint, neededFrom, lagBytes))
                 .isEqualTo(LongStream.range(start, end).filter(kept).min().orElseThrow());
+    }
+
+    @Property
+    void noCommandLiesBetweenTheLastCommandAndTheIndex(
+            @ForAll @IntRange(max = 10) int start,
+            @ForAll @IntRange(min = -1, max = 20) int index,
+            @ForAll @Size(max = 5) Set<@IntRange(max = 20) Integer> commands) {
+        assertThat(PurgePlan.lastCommand(start, index, candidate -> commands.contains((int) candidate)))
+                .isEqualTo((long) commands.stream()
+                        .filter(command -> command >= start && command <= index)
+                        .max(Integer::compare)
+                        .orElse(index));
     }
 
     @Example

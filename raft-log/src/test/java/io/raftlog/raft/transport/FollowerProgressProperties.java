@@ -136,6 +136,19 @@ class FollowerProgressProperties {
     }
 
     @Example
+    void aFollowersOwnCheckpointMatchesOnlyOnceItHasAcceptedARequest() {
+        var progress = new FollowerProgress(5, 0);
+
+        progress.onSnapshotNotNeeded(20);
+
+        assertThat(progress.matchIndex()).isEqualTo(NONE);
+        assertThat(progress.nextIndex()).isEqualTo(21);
+        assertThat(progress.onAccepted(new Request(progress.run(), 1, 20, NONE, NONE), NONE, 20))
+                .isTrue();
+        assertThat(progress.matchIndex()).isEqualTo(20);
+    }
+
+    @Example
     void aPendingReadKeepsHeartbeatsFromBeingCoalesced() {
         var pair = new Pair(1, 0, 0);
         pair.heartbeatAt = Long.MAX_VALUE / 2;
