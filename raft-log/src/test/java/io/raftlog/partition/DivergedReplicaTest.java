@@ -51,6 +51,7 @@ class DivergedReplicaTest {
         "its log ends just before the leader's,            www,      wwwwse",
         "its checkpoint is the leader's first entry,       wwww,     swwwt",
         "its checkpoint is beyond the leader's purged log, wwwwwwww, swwwt",
+        "the same with a leader of a higher term,          wwwwwwww, sewwwt",
         "it has purged all entries that the leader has,    wwwwwwww, sww",
     })
     void aReplicaWithAnotherHistoryIsNoticed(String situation, String first, String second) throws Exception {

@@ -51,8 +51,10 @@ final class RaftLogPurge {
             return false;
         }
         long purgeable = machine.purgeable(checkpoint);
-        long lagging = Math.max(minCommitIndex(division), abandonedThrough(start, purgeable, log, nowNanos) + 1);
-        long neededFrom = PurgePlan.lastCommand(start, Math.min(lagging, purgeable), index -> isCommand(log, index));
+        long compared = PurgePlan.lastCommand(
+                start, Math.min(minCommitIndex(division), purgeable), index -> isCommand(log, index));
+        // An abandoned command goes too. If its data is unreadable, only a purge gets a lagging member its seed.
+        long neededFrom = Math.max(compared, abandonedThrough(start, purgeable, log, nowNanos) + 1);
         long keepFrom = PurgePlan.keepFrom(
                 start, log.getNextIndex(), index -> sizeOf(log, index), purgeable, neededFrom, lagBytes);
         if (keepFrom == start) {

@@ -75,8 +75,10 @@ public final class LogMatching {
             return Optional.of(previous);
         }
         long claimed = fingerprintOf(append);
-        if (claimed < 0 && committed.index() >= -claimed && committed.term() == append.getLeaderTerm()) {
-            // A leader has all entries of its own term, so another one has used this term too.
+        if (claimed < 0
+                && committed.index() >= -claimed
+                && append.getLeaderTerm() >= Math.max(currentTerm, committed.term())) {
+            // The leader lacks a committed entry, and is not deposed.
             return Optional.of(committed);
         }
         if (claimed > 0 && termAt(log, previous.index()) == previous.term()) {

@@ -591,9 +591,11 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     /**
-     * Returns the first entry that can be sent with its previous entry, by which the follower compares the logs. A follower that
-     * lacks even that one gets a seed, which compares the records. A seed has only applied entries, so the exception is a log that
-     * begins after the checkpoint. The checkpoint then stands for the previous entry.
+     * Returns the position that a snapshot notification names; only its index is used. The follower takes a seed unless its checkpoint
+     * reaches to just before that index. That is the index after the log's first entry, because the follower can compare its history only
+     * with an entry that the leader still has.
+     *
+     * <p>A seed has only applied entries. So if the first entry is after the leader's checkpoint, it is named itself.
      */
     private TermIndex firstComparable(TermIndex first) {
         SnapshotInfo checkpoint = getServer().getStateMachine().getLatestSnapshot();

@@ -54,6 +54,7 @@ class GroupCheckpointsTest {
     private volatile @Nullable EntryPosition durable;
 
     private volatile boolean failing;
+    private volatile boolean obsolete;
     private final AtomicInteger attempts = new AtomicInteger();
     private final List<EntryPosition> applied = new CopyOnWriteArrayList<>();
     private final List<EntryPosition> passed = new CopyOnWriteArrayList<>();
@@ -84,6 +85,16 @@ class GroupCheckpointsTest {
         @Override
         public Optional<Checkpoint> checkpoint() {
             return Optional.ofNullable(last).map(TestCheckpoint::new);
+        }
+
+        @Override
+        public boolean awaitsPurge() {
+            return obsolete;
+        }
+
+        @Override
+        public boolean isObsoleteBefore(Iterator<ByteBuffer> commands) {
+            return obsolete;
         }
 
         @Override
@@ -208,7 +219,7 @@ class GroupCheckpointsTest {
     }
 
     @Test
-    void theLastCommandOutlivesTheEntriesOfLaterElections() throws Exception {
+    void theLastCommandOutlivesTheEntriesOfLaterElectionsUntilItsDataIsObsolete() throws Exception {
         stop();
         policy = new RaftLogPolicy(1 << 20, Duration.ofDays(1), 0);
         open();
@@ -224,6 +235,10 @@ class GroupCheckpointsTest {
 
         await().until(() -> savedStartIndex() >= lastCommand);
         assertThat(savedStartIndex()).isEqualTo(lastCommand);
+
+        obsolete = true;
+
+        await().until(() -> savedStartIndex() > lastCommand);
     }
 
     @Test
