@@ -85,7 +85,8 @@ class DivergedReplicaTest {
     }
 
     private void run(String history, String value) throws Exception {
-        for (char step : history.toCharArray()) {
+        for (int i = 0; i < history.length(); i++) {
+            char step = history.charAt(i);
             switch (step) {
                 case 'w' -> {
                     assertThat(cluster.append(Batches.of(value))).isInstanceOf(AppendResult.Appended.class);

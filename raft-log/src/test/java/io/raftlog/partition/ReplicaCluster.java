@@ -147,8 +147,9 @@ final class ReplicaCluster implements AutoCloseable {
 
     /** The running nodes whose replica has found that its history differs from its leader's. */
     List<Integer> diverged() {
-        return hosts.keySet().stream()
-                .filter(node -> hosts.get(node).activity().diverged().containsKey(partition.asUuid()))
+        return hosts.entrySet().stream()
+                .filter(host -> host.getValue().activity().diverged().containsKey(partition.asUuid()))
+                .map(Map.Entry::getKey)
                 .toList();
     }
 
