@@ -36,7 +36,9 @@ class MirrorRoundsTest {
     @Test
     void aGroupIsNeverAheadOfItsOutputAndFollowsAReset() throws Exception {
         run.source.stalled.add(OUTPUT);
-        run.follow(mirror, SOME_ROUNDS);
+        run.follow(mirror, Duration.ofMinutes(1));
+        // Only the output may hold the offsets back.
+        assertThat(run.target.log(INPUT).end()).isEqualTo(run.source.log(INPUT).end());
         assertThat(run.target.committed("billing", INPUT))
                 .as("offsets before the records")
                 .isEmpty();
