@@ -430,13 +430,15 @@ class MirrorTest {
                 for record in itertools.islice(consumer, %s): print(record.offset)
                 """.formatted(server, offsets.size())))
                 .isEqualTo(offsets);
-        assertThat(outputOf("node", "-e", """
+        // kafkajs 2.2.4 sets a timer with a negative delay, of which Node.js warns.
+        assertThat(outputOf("node", "--disable-warning=TimeoutNegativeWarning", "-e", """
                 const consumer = new (require('kafkajs').Kafka)({brokers: ['%s'], logLevel: 0}).consumer({groupId: 'js'});
                 consumer.subscribe({topic: 'gaps', fromBeginning: true}).then(() => consumer.run({eachMessage: async ({message}) => {
                   console.log(message.offset);
                   if (message.offset === '%s') consumer.disconnect();
                 }}));
-                """.formatted(server, offsets.get(offsets.size() - 1))))
+                """.formatted(
+                                server, offsets.get(offsets.size() - 1))))
                 .isEqualTo(offsets);
     }
 
