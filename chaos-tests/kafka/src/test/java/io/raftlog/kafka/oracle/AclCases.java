@@ -156,8 +156,8 @@ final class AclCases {
 
     private static final String SHARE_MEMBER = new Uuid(1, 2).toString();
 
-    /** The queues that exist from the start. A reset would disturb the sessions of the first two. */
-    static final List<String> QUEUES = List.of("fetching", "acknowledging", "described", "emptied");
+    /** The queues that exist from the start. A reset would disturb the sessions of the first three. */
+    static final List<String> QUEUES = List.of("fetching-1", "fetching-2", "acknowledging", "described", "emptied");
 
     private AclCases() {}
 
@@ -268,7 +268,13 @@ final class AclCases {
                                 .setGroupIds(List.of("described", OTHER_GROUP))
                                 .setIncludeAuthorizedOperations(true),
                         group(DESCRIBE, "described")));
-            case SHARE_FETCH -> List.of(sending(b -> shareFetch(b, "fetching"), group(READ, "fetching"), topic(READ)));
+            // Each version has its own queue. In a shared one, the second fetch would get the first one's record or the
+            // next,
+            // depending on whether the acquisition lock has expired by then.
+            case SHARE_FETCH ->
+                List.of(
+                        fetching("fetching-1").versions(1, 1),
+                        fetching("fetching-2").versions(2, 2));
             case SHARE_ACKNOWLEDGE ->
                 List.of(sending(
                         b -> {
@@ -324,6 +330,10 @@ final class AclCases {
                 .setGroupId(group)
                 .setMemberId(SHARE_MEMBER)
                 .setSubscribedTopicNames(List.of(TOPIC));
+    }
+
+    private static AclCase fetching(String queue) {
+        return sending(b -> shareFetch(b, queue), group(READ, queue), topic(READ));
     }
 
     static ApiMessage shareFetch(SecuredBroker b, String group) {
