@@ -197,15 +197,16 @@ class PeerMethodsTest {
                     RaftPeer.newBuilder().setId("n2").setAddress(address).build();
             port.addNode(member(2, address.getPort()));
 
-            CompletableFuture.runAsync(() -> local.propose(peer, ByteString.EMPTY));
+            // These calls block, and the common pool may have only one thread.
+            Thread.startVirtualThread(() -> local.propose(peer, ByteString.EMPTY));
             assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.PROPOSE);
             echo("hello");
             assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.CALL);
-            CompletableFuture.runAsync(() -> assertThatThrownBy(() -> port.open(2, ECHO, DEADLINE)));
+            Thread.startVirtualThread(() -> assertThatThrownBy(() -> port.open(2, ECHO, DEADLINE)));
             assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.STREAM);
 
             // Raft's connection must still be in use: the two later connections must not have replaced it.
-            CompletableFuture.runAsync(() -> local.propose(peer, ByteString.EMPTY));
+            Thread.startVirtualThread(() -> local.propose(peer, ByteString.EMPTY));
             var raftFrames = new DataInputStream(connections.get(0).getInputStream());
             assertThat(Frame.readFrom(raftFrames, Frame.Memory.UNLIMITED).kind())
                     .isEqualTo(FrameKind.PROPOSE);
