@@ -73,6 +73,9 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
 
     @Override
     public void onNext(ProduceRequest request) {
+        if (isClosed()) {
+            return; // gRPC still delivers the messages that were requested together with a refused one.
+        }
         int count = request.getBatchesCount();
         if (count == 0 || count > MAX_BATCHES) {
             refuse(count + " batches in one request, not 1 to " + MAX_BATCHES);
@@ -164,6 +167,10 @@ final class ProduceStreamHandler implements StreamObserver<ProduceRequest> {
     private synchronized void endPause() {
         throttled = false;
         requestNext();
+    }
+
+    private synchronized boolean isClosed() {
+        return closed;
     }
 
     private synchronized void close() {

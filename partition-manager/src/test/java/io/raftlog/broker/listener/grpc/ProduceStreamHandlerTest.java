@@ -155,4 +155,24 @@ class ProduceStreamHandlerTest {
             assertThat(producer.failure().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
         }
     }
+
+    @Test
+    void noRequestIsAppendedAfterOneThatEndedTheStream() throws Exception {
+        server.partition.holdBack = true;
+        ProducerCall producer = new ProducerCall(server.channel);
+        // This batch pauses the stream, so that the next two requests are read together.
+        producer.send(0, server.id, MemoryNode.batch(STREAM_BYTES));
+        await().atMost(MemoryGrpcServer.DEADLINE).until(() -> server.partition.heldBack() == 1);
+        producer.send(ProduceRequest.newBuilder().setPartition(server.id).build());
+        producer.send(2, server.id, MemoryNode.batch(30_000));
+        await().atMost(MemoryGrpcServer.DEADLINE)
+                .until(() -> server.node.budgets.requests().usedBytes() > STREAM_BYTES + 30_000);
+
+        server.partition.release();
+
+        assertThat(producer.failure().getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+        // The server's only thread answers this call after the requests that it has read.
+        server.broker().initProducer(InitProducerRequest.getDefaultInstance());
+        assertThat(server.partition.heldBack()).isZero();
+    }
 }
