@@ -83,8 +83,10 @@ public record SavedLog(
                 term = entry.getTerm();
             }
             return new SavedLog(id, sequence, startIndex, entries, members);
-        } catch (BufferUnderflowException | IndexOutOfBoundsException | InvalidProtocolBufferException e) {
-            throw new CorruptLogException(file, bytes.position(), "an entry cannot be decoded: " + e);
+        } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
+            throw new CorruptLogException(file, bytes.position(), "a field or an entry does not fit into the file");
+        } catch (InvalidProtocolBufferException e) {
+            throw new CorruptLogException(file, bytes.position(), "an entry cannot be decoded: " + e.getMessage());
         }
     }
 
