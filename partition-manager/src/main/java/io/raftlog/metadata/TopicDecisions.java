@@ -88,7 +88,7 @@ final class TopicDecisions {
         if (draft.topic(topicId).isPresent()) {
             return draft.done(); // The command is a retry.
         }
-        if (!PartitionId.toTopicId(topicId).equals(topicId)) {
+        if (!PartitionId.isTopicId(topicId)) {
             return draft.refused(Refusal.of(ErrorCode.INVALID_REQUEST, topicId + " cannot be a topic's id"));
         }
         Optional<Refusal> refusal = TopicRules.checkNewName(command.getName(), draft.before())

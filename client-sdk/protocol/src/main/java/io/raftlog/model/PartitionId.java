@@ -15,12 +15,17 @@ public record PartitionId(UUID topicId, int partition) implements Comparable<Par
     private static final long PARTITION_BITS = 0xFFFF_FFFFL;
 
     public PartitionId {
-        if ((topicId.getLeastSignificantBits() & PARTITION_BITS) != 0) {
+        if (!isTopicId(topicId)) {
             throw new IllegalArgumentException("not a topic id, its last 32 bits are set: " + topicId);
         }
         if (partition < 0 || partition == Integer.MAX_VALUE) {
             throw new IllegalArgumentException("partition out of range: " + partition);
         }
+    }
+
+    /** Whether a topic can have this id. */
+    public static boolean isTopicId(UUID id) {
+        return (id.getLeastSignificantBits() & PARTITION_BITS) == 0;
     }
 
     /** Turns a random UUID into a topic id. */

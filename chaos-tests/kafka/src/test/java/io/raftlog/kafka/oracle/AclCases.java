@@ -269,8 +269,7 @@ final class AclCases {
                                 .setIncludeAuthorizedOperations(true),
                         group(DESCRIBE, "described")));
             // Each version has its own queue. In a shared one, the second fetch would get the first one's record or the
-            // next,
-            // depending on whether the acquisition lock has expired by then.
+            // next, depending on whether the acquisition lock has expired by then.
             case SHARE_FETCH ->
                 List.of(
                         fetching("fetching-1").versions(1, 1),

@@ -47,6 +47,7 @@ enum Scenario {
     // Queues
     SHARE_ACKNOWLEDGEMENTS(8, ShareGroupScenarios::acknowledgements),
     SHARE_OFFSETS(6, ShareGroupScenarios::offsets),
+    SHARE_UNKNOWN_TOPICS(2, ShareGroupScenarios::unknownTopics),
     SHARE_HEARTBEATS(4, ShareGroupScenarios::heartbeats),
 
     // Scenarios for producers and transactions

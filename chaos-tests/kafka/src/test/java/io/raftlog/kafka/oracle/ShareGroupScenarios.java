@@ -108,6 +108,31 @@ final class ShareGroupScenarios {
         }
     }
 
+    /** A worker names a topic of another cluster beside one of this cluster, and acknowledges records of both. */
+    static void unknownTopics(Session s) {
+        var run = new ShareGroupScenarios(s);
+        run.alter(run.group, run.topic, 0, 0);
+        ShareFetchRequestData first = run.fetchRequest();
+        first.topics().add(fetchTopic(Session.UNKNOWN_TOPIC_ID, List.of()));
+        first.topics().add(fetchTopic(run.topicId, List.of()));
+        s.send(first);
+        run.acknowledge(Session.UNKNOWN_TOPIC_ID, run.epoch, 0, 0, List.of(ACCEPT));
+        var released = new ShareFetchRequestData.AcknowledgementBatch()
+                .setLastOffset(RECORDS - 1)
+                .setAcknowledgeTypes(List.of(RELEASE));
+        ShareFetchRequestData second = run.fetchRequest();
+        second.topics().add(fetchTopic(Session.UNKNOWN_TOPIC_ID, List.of(released)));
+        second.topics().add(fetchTopic(run.topicId, List.of(released)));
+        s.send(second);
+        ShareFetchRequestData third = run.fetchRequest();
+        third.topics().add(fetchTopic(run.topicId, List.of(released)));
+        third.forgottenTopicsData()
+                .add(new ShareFetchRequestData.ForgottenTopic()
+                        .setTopicId(Session.UNKNOWN_TOPIC_ID)
+                        .setPartitions(List.of(0)));
+        s.send(third);
+    }
+
     /** The topic does not exist, because the time at which Kafka assigns a new partition varies. */
     static void heartbeats(Session s) {
         String group = s.name("g");
@@ -147,7 +172,13 @@ final class ShareGroupScenarios {
     }
 
     private void fetch() {
-        var request = new ShareFetchRequestData()
+        ShareFetchRequestData request = fetchRequest();
+        request.topics().add(fetchTopic(topicId, List.of()));
+        s.send(request);
+    }
+
+    private ShareFetchRequestData fetchRequest() {
+        return new ShareFetchRequestData()
                 .setGroupId(group)
                 .setMemberId(member)
                 .setShareSessionEpoch(epoch++)
@@ -156,21 +187,28 @@ final class ShareGroupScenarios {
                 .setMaxBytes(1 << 20)
                 .setMaxRecords(100)
                 .setBatchSize(100);
-        var fetched = new ShareFetchRequestData.FetchTopic().setTopicId(topicId);
-        fetched.partitions().add(new ShareFetchRequestData.FetchPartition());
-        request.topics().add(fetched);
-        s.send(request);
+    }
+
+    private static ShareFetchRequestData.FetchTopic fetchTopic(
+            Uuid id, List<ShareFetchRequestData.AcknowledgementBatch> batches) {
+        var fetched = new ShareFetchRequestData.FetchTopic().setTopicId(id);
+        fetched.partitions().add(new ShareFetchRequestData.FetchPartition().setAcknowledgementBatches(batches));
+        return fetched;
+    }
+
+    private boolean acknowledge(int sessionEpoch, long first, long last, List<Byte> types) {
+        return acknowledge(topicId, sessionEpoch, first, last, types);
     }
 
     /** Returns whether the broker has taken the acknowledgement. */
-    private boolean acknowledge(int sessionEpoch, long first, long last, List<Byte> types) {
+    private boolean acknowledge(Uuid id, int sessionEpoch, long first, long last, List<Byte> types) {
         boolean renews = types.contains(RENEW);
         var request = new ShareAcknowledgeRequestData()
                 .setGroupId(group)
                 .setMemberId(member)
                 .setShareSessionEpoch(sessionEpoch)
                 .setIsRenewAck(renews);
-        var acknowledged = new ShareAcknowledgeRequestData.AcknowledgeTopic().setTopicId(topicId);
+        var acknowledged = new ShareAcknowledgeRequestData.AcknowledgeTopic().setTopicId(id);
         acknowledged
                 .partitions()
                 .add(new ShareAcknowledgeRequestData.AcknowledgePartition()

@@ -109,9 +109,14 @@ final class ShareFetchRequests {
         return new ShareSessions.Key(KafkaGroups.callerOf(context).principal(), groupId, memberId);
     }
 
+    /** Whether no topic of raftlog can have this id, as for one from a Kafka cluster. Its partitions have no {@link PartitionId}. */
+    private static boolean isForeign(Uuid topicId) {
+        return !PartitionId.isTopicId(KafkaBackend.uuid(topicId));
+    }
+
     private static PartitionId id(Uuid topicId, int partition) {
-        if (partition < 0) {
-            throw Errors.INVALID_REQUEST.exception("a partition is negative");
+        if (partition < 0 || partition == Integer.MAX_VALUE) {
+            throw Errors.INVALID_REQUEST.exception("a partition is out of range");
         }
         return new PartitionId(KafkaBackend.uuid(topicId), partition);
     }
@@ -120,7 +125,8 @@ final class ShareFetchRequests {
         ShareSessions.Key key = key(context, request.groupId(), request.memberId());
         Set<PartitionId> named = new LinkedHashSet<>();
         Map<PartitionId, List<Batch>> batches = new LinkedHashMap<>();
-        request.topics()
+        request.topics().stream()
+                .filter(topic -> !isForeign(topic.topicId()))
                 .forEach(topic -> topic.partitions().forEach(partition -> {
                     PartitionId id = id(topic.topicId(), partition.partitionIndex());
                     named.add(id);
@@ -148,7 +154,8 @@ final class ShareFetchRequests {
         RequestAccess access = backend.access(context);
         Map<PartitionId, ApiError> errors = new HashMap<>();
         session.fetched.addAll(named);
-        request.forgottenTopicsData()
+        request.forgottenTopicsData().stream()
+                .filter(topic -> !isForeign(topic.topicId()))
                 .forEach(topic -> topic.partitions()
                         .forEach(partition -> session.fetched.remove(id(topic.topicId(), partition))));
         List<PartitionId> readable = new ArrayList<>();
@@ -160,6 +167,10 @@ final class ShareFetchRequests {
         session.used.removeIf(id -> !backend.metadata().image().contains(id));
         sessions.charge(context.connectionId, key);
 
+        List<ShareFetchableTopicResponse> foreign = request.topics().stream()
+                .filter(topic -> isForeign(topic.topicId()))
+                .map(ShareFetchRequests::unknown)
+                .toList();
         Map<PartitionId, ApiError> refused = new HashMap<>();
         CompletableFuture<AcquireReply> reply = queues.acquire(new AcquireRequest(
                 session.worker,
@@ -169,7 +180,7 @@ final class ShareFetchRequests {
                 request.shareAcquireMode() != RECORD_LIMIT_MODE,
                 /* idle= */ false,
                 request.maxBytes(),
-                Duration.ofMillis(errors.isEmpty() ? Math.max(0, request.maxWaitMs()) : 0),
+                Duration.ofMillis(errors.isEmpty() && foreign.isEmpty() ? Math.max(0, request.maxWaitMs()) : 0),
                 Map.of()));
         return Futures.mapCancellable(reply, done -> {
             done.failures().forEach((id, failure) -> errors.put(id, fetchError(id, failure, access)));
@@ -181,8 +192,34 @@ final class ShareFetchRequests {
                     new LinkedHashSet<>(epoch == ShareRequestMetadata.INITIAL_EPOCH ? named : batches.keySet());
             listed.addAll(errors.keySet());
             listed.addAll(done.acquired().keySet());
-            return response(key.groupId(), listed, errors, refused, done);
+            ShareFetchResponseData response = response(key.groupId(), listed, errors, refused, done);
+            response.responses().addAll(foreign);
+            return response;
         });
+    }
+
+    private static ShareFetchableTopicResponse unknown(ShareFetchRequestData.FetchTopic topic) {
+        short code = Errors.UNKNOWN_TOPIC_ID.code();
+        return new ShareFetchableTopicResponse()
+                .setTopicId(topic.topicId())
+                .setPartitions(topic.partitions().stream()
+                        .map(partition -> new ShareFetchResponseData.PartitionData()
+                                .setPartitionIndex(partition.partitionIndex())
+                                .setErrorCode(code)
+                                .setAcknowledgeErrorCode(
+                                        partition.acknowledgementBatches().isEmpty() ? Errors.NONE.code() : code)
+                                .setRecords(MemoryRecords.EMPTY))
+                        .toList());
+    }
+
+    private static ShareAcknowledgeTopicResponse unknown(ShareAcknowledgeRequestData.AcknowledgeTopic topic) {
+        return new ShareAcknowledgeTopicResponse()
+                .setTopicId(topic.topicId())
+                .setPartitions(topic.partitions().stream()
+                        .map(partition -> new ShareAcknowledgeResponseData.PartitionData()
+                                .setPartitionIndex(partition.partitionIndex())
+                                .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code()))
+                        .toList());
     }
 
     private QueueWorker worker(RequestContext context, ShareSessions.Key key) {
@@ -332,7 +369,8 @@ final class ShareFetchRequests {
             RequestContext context, ShareAcknowledgeRequestData request) {
         ShareSessions.Key key = key(context, request.groupId(), request.memberId());
         Map<PartitionId, List<Batch>> batches = new LinkedHashMap<>();
-        request.topics()
+        request.topics().stream()
+                .filter(topic -> !isForeign(topic.topicId()))
                 .forEach(topic -> topic.partitions().forEach(partition -> {
                     List<Batch> all = batches.computeIfAbsent(
                             id(topic.topicId(), partition.partitionIndex()), first -> new ArrayList<>());
@@ -358,7 +396,13 @@ final class ShareFetchRequests {
                 .thenCompose(done -> epoch == ShareRequestMetadata.FINAL_EPOCH
                         ? sessions.close(context.connectionId, key).thenApply(released -> done)
                         : CompletableFuture.completedFuture(done))
-                .thenApply(done -> response(key.groupId(), batches.keySet(), refused));
+                .thenApply(done -> {
+                    ShareAcknowledgeResponseData response = response(key.groupId(), batches.keySet(), refused);
+                    request.topics().stream()
+                            .filter(topic -> isForeign(topic.topicId()))
+                            .forEach(topic -> response.responses().add(unknown(topic)));
+                    return response;
+                });
     }
 
     private ShareAcknowledgeResponseData response(
