@@ -39,7 +39,7 @@ public final class QueueJobs {
 
     /**
      * A job without a confirmed renewal for this many lock durations is taken for lost. A new leader leaves it to its worker for one lock
-     * duration from its election, which follows the last renewal by less than another.
+     * duration from the queue's first request there, which usually follows the last renewal by less than another.
      */
     private static final int LOCKS_UNTIL_LOST = 2;
 
