@@ -2,12 +2,10 @@ package io.raftlog.metadata;
 
 import io.raftlog.format.Format;
 import io.raftlog.log.disk.ChecksummedFile;
-import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.partition.seed.SeedMarker;
 import io.raftlog.raft.EntryPosition;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 
@@ -65,15 +63,7 @@ public final class MetadataSnapshotFile {
 
     /** Reads the snapshot; empty if there is none yet. Throws {@link IOException} if the file is damaged. */
     Optional<MetadataSnapshot> read() throws IOException {
-        Optional<ByteBuffer> content = file.read();
-        if (content.isEmpty()) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(MetadataSnapshotCodec.decode(content.get()));
-        } catch (IllegalArgumentException e) {
-            throw new CorruptLogException(file.path(), 0, String.valueOf(e.getMessage()));
-        }
+        return file.read(MetadataSnapshotCodec::decode);
     }
 
     /** See {@link ChecksummedFile#damage}. */

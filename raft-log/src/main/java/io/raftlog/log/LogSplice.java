@@ -39,7 +39,7 @@ public final class LogSplice {
      * neither directory is a valid log until the call is repeated.
      */
     public static void join(Disk disk, Path head, Path tail) throws IOException {
-        Optional<Long> marked = markIn(disk, tail).read().map(ByteBuffer::getLong);
+        Optional<Long> marked = markIn(disk, tail).read(ByteBuffer::getLong);
         if (marked.isEmpty()) {
             return;
         }

@@ -4,7 +4,6 @@ import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
@@ -31,10 +30,9 @@ public final class RemovedTombstones {
     static long read(Disk disk, Path directory) throws IOException {
         try {
             return new ChecksummedFile(disk, directory.resolve(NAME), MAGIC, VERSION)
-                    .read()
-                    .map(ByteBuffer::getLong)
+                    .read(ByteBuffer::getLong)
                     .orElse(disk.list(directory).contains(CompactionProgress.FILE) ? Long.MAX_VALUE : 0);
-        } catch (CorruptLogException | BufferUnderflowException damaged) {
+        } catch (CorruptLogException damaged) {
             return Long.MAX_VALUE;
         }
     }

@@ -60,15 +60,7 @@ public final class CheckpointFile {
      * @throws io.raftlog.log.disk.NewerFormatException if a newer version of raftlog wrote it
      */
     public Optional<PartitionCheckpoint> read() throws IOException {
-        var content = file.read();
-        if (content.isEmpty()) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(PartitionCheckpointCodec.decode(content.get()));
-        } catch (IllegalArgumentException e) {
-            throw new CorruptLogException(file.path(), 0, String.valueOf(e.getMessage()));
-        }
+        return file.read(content -> PartitionCheckpointCodec.decode(content));
     }
 
     /** See {@link ChecksummedFile#damage}. */

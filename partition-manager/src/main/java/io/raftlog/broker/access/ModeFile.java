@@ -48,7 +48,7 @@ final class ModeFile {
         // The data directory does not exist yet before a node's first start.
         return !Files.exists(path())
                 ? Optional.empty()
-                : file.read().map(bytes -> {
+                : file.read(bytes -> {
                     long version = bytes.getLong();
                     return new Content(
                             SecurityMode.valueOf(US_ASCII.decode(bytes).toString()), version);

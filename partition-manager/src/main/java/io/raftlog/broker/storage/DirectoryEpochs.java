@@ -5,7 +5,6 @@ import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.DirectoryEpoch;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -79,14 +78,14 @@ public final class DirectoryEpochs {
         this.own = new Own(hasData ? OLDEST : 0, Map.of());
         this.file = new ChecksummedFile(disk, raftDirectory.resolve("directory-epochs"), MAGIC, VERSION);
         try {
-            file.read().ifPresent(this::decode);
-        } catch (IOException | BufferUnderflowException e) {
+            own = file.read(this::decode).orElse(own);
+        } catch (IOException e) {
             LOG.warn("cannot read {}: {}", file.path(), e.toString());
         }
         this.ordinal = own.ordinal();
     }
 
-    private void decode(ByteBuffer in) {
+    private Own decode(ByteBuffer in) {
         long stored = in.getLong();
         Map<Integer, Long> sequences = new HashMap<>();
         while (in.hasRemaining()) {
@@ -94,7 +93,7 @@ public final class DirectoryEpochs {
             sequences.put(peer, in.getLong());
             ofPeers.put(peer, DirectoryEpoch.read(in));
         }
-        own = new Own(stored, sequences);
+        return new Own(stored, sequences);
     }
 
     /** The epoch of this directory to announce to a peer. */

@@ -102,8 +102,8 @@ public final class NewReplicas {
     /** Reads from the file which replicas this node has opened before; empty if the file is missing or damaged. */
     private Optional<Set<PartitionId>> read() throws IOException {
         try {
-            return file.read().map(NewReplicas::decode);
-        } catch (CorruptLogException | IllegalArgumentException e) {
+            return file.read(NewReplicas::decode);
+        } catch (CorruptLogException e) {
             LOG.warn(
                     "cannot determine which new replicas were opened before; they vote only after their first entry",
                     e);

@@ -3,7 +3,6 @@ package io.raftlog.broker.storage;
 import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.Disk;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -60,16 +59,20 @@ record ScrubProgress(long checkedMs, long passBeganMs, long offset, long damaged
 
     /** Reads the progress of all replicas, by their Raft groups. Without the file, the scrub only starts over. */
     static Map<UUID, ScrubProgress> read(Disk disk, Path file) {
-        Map<UUID, ScrubProgress> all = new HashMap<>();
         try {
-            ByteBuffer bytes = fileAt(disk, file).read().orElse(ByteBuffer.allocate(0));
-            while (bytes.hasRemaining()) {
-                all.put(
-                        new UUID(bytes.getLong(), bytes.getLong()),
-                        new ScrubProgress(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong()));
-            }
-        } catch (IOException | BufferUnderflowException e) {
+            return fileAt(disk, file).read(ScrubProgress::decode).orElseGet(HashMap::new);
+        } catch (IOException e) {
             LOG.warn("the scrub starts over, because its progress cannot be read: {}", e.toString());
+            return new HashMap<>();
+        }
+    }
+
+    private static Map<UUID, ScrubProgress> decode(ByteBuffer bytes) {
+        Map<UUID, ScrubProgress> all = new HashMap<>();
+        while (bytes.hasRemaining()) {
+            all.put(
+                    new UUID(bytes.getLong(), bytes.getLong()),
+                    new ScrubProgress(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong()));
         }
         return all;
     }

@@ -1,6 +1,7 @@
 package io.raftlog.log.disk;
 
 import java.io.IOException;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -17,6 +18,12 @@ import java.util.zip.CRC32C;
  */
 public final class ChecksummedFile {
     private static final int PREFIX_BYTES = Integer.BYTES + Short.BYTES + Integer.BYTES;
+
+    /** Turns the content of a file into a value. */
+    @FunctionalInterface
+    public interface Decoder<T> {
+        T decode(ByteBuffer content) throws IOException;
+    }
 
     private final Disk disk;
     private final Path path;
@@ -84,6 +91,26 @@ public final class ChecksummedFile {
         }
         try (DiskFile file = disk.open(path)) {
             return Optional.of(read(file));
+        }
+    }
+
+    /**
+     * Like {@link #read()}, and decodes the content. A content that the decoder cannot read counts as damage, although its CRC is right.
+     *
+     * @throws CorruptLogException also if the decoder reads beyond the content, or throws {@link IllegalArgumentException}
+     */
+    public <T> Optional<T> read(Decoder<T> decoder) throws IOException {
+        ByteBuffer content = read().orElse(null);
+        if (content == null) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(decoder.decode(content));
+        } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
+            throw new CorruptLogException(
+                    path, PREFIX_BYTES + content.position(), "has a field that ends after its content");
+        } catch (IllegalArgumentException e) {
+            throw new CorruptLogException(path, 0, String.valueOf(e.getMessage()));
         }
     }
 

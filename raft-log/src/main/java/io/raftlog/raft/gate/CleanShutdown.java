@@ -5,7 +5,6 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.EntryPosition;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -51,21 +50,26 @@ final class CleanShutdown {
 
     /** Reads the file and durably deletes it. Returns an empty map if the node was not shut down cleanly. */
     Map<UUID, EntryPosition> readAndDelete() throws IOException {
-        var groups = new HashMap<UUID, EntryPosition>();
+        Map<UUID, EntryPosition> groups = new HashMap<>();
         try {
-            ByteBuffer content = file.read().orElse(ByteBuffer.allocate(0));
-            while (content.hasRemaining()) {
-                groups.put(
-                        new UUID(content.getLong(), content.getLong()),
-                        new EntryPosition(content.getLong(), content.getLong()));
-            }
-        } catch (CorruptLogException | BufferUnderflowException e) {
+            file.read(CleanShutdown::decode).ifPresent(groups::putAll);
+        } catch (CorruptLogException e) {
             LOG.warn(
                     "the record of the clean shutdown cannot be read; Raft logs are checked without it: {}",
                     e.toString());
         }
         disk.delete(file.path());
         disk.syncDirectory(raftDirectory);
+        return groups;
+    }
+
+    private static Map<UUID, EntryPosition> decode(ByteBuffer content) {
+        var groups = new HashMap<UUID, EntryPosition>();
+        while (content.hasRemaining()) {
+            groups.put(
+                    new UUID(content.getLong(), content.getLong()),
+                    new EntryPosition(content.getLong(), content.getLong()));
+        }
         return groups;
     }
 }

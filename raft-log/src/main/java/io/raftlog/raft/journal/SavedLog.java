@@ -5,7 +5,6 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.EntryPosition;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -59,8 +58,7 @@ public record SavedLog(
      */
     public static Optional<SavedLog> read(Disk disk, Path directory) throws IOException {
         ChecksummedFile file = fileIn(disk, directory);
-        Optional<ByteBuffer> content = file.read();
-        return content.isEmpty() ? Optional.empty() : Optional.of(decode(file.path(), content.get()));
+        return file.read(content -> decode(file.path(), content));
     }
 
     private static SavedLog decode(Path file, ByteBuffer bytes) throws CorruptLogException {
@@ -83,8 +81,6 @@ public record SavedLog(
                 term = entry.getTerm();
             }
             return new SavedLog(id, sequence, startIndex, entries, members);
-        } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
-            throw new CorruptLogException(file, bytes.position(), "a field or an entry does not fit into the file");
         } catch (InvalidProtocolBufferException e) {
             throw new CorruptLogException(file, bytes.position(), "an entry cannot be decoded: " + e.getMessage());
         }
