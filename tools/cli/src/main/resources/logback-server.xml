@@ -30,6 +30,8 @@
   <logger name="org.apache.ratis" level="WARN"/>
   <!-- Logs every retry of a proposal, 20 per second while a group has no leader. The proposer logs the outcome. -->
   <logger name="org.apache.ratis.client.impl.OrderedAsync" level="OFF"/>
+  <!-- Warns with a stack trace if the successor does not respond, as when its topic is being deleted. The caller gets the outcome, and tries again. -->
+  <logger name="org.apache.ratis.server.impl.TransferLeadership" level="ERROR"/>
   <!-- Ratis names a group's MBean by six bytes of its id, so the names of partitions collide. Nothing reads the MBeans. -->
   <logger name="org.apache.ratis.util.JmxRegister" level="OFF"/>
   <!-- Warns if there is only a loopback interface. Netty then uses random bytes for channel ids, which is harmless. -->
