@@ -173,12 +173,15 @@ final class BackgroundTasks implements AutoCloseable {
                 transfer,
                 consensus.liveness()::mayLead,
                 consensus.liveness()::suspects,
-                id -> storage.replicas()
-                        .find(id)
-                        .flatMap(LocalPartition::queues)
-                        .filter(queues ->
-                                queues.hasSessionBoundLocks(node.clock().millis()))
-                        .isPresent(),
+                // Among many elections a transfer tends to time out, which leaves its partition without a leader.
+                // And any transfer makes the running jobs of Kafka's share consumers run again.
+                id -> consensus.host().hasElectionBacklog()
+                        || storage.replicas()
+                                .find(id)
+                                .flatMap(LocalPartition::queues)
+                                .filter(queues ->
+                                        queues.hasSessionBoundLocks(node.clock().millis()))
+                                .isPresent(),
                 System::nanoTime);
         add(
                 node.tasks().create("leader-balancer", () -> {

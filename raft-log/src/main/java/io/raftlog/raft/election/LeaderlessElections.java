@@ -53,6 +53,7 @@ public final class LeaderlessElections {
     private final Map<UUID, Attempts> attempts = new HashMap<>();
     private ElectionLimit limit = new ElectionLimit(ElectionLimit.MIN);
     private boolean held;
+    private boolean backlog;
     private @Nullable UUID preferred;
 
     private static final class Attempts {
@@ -144,7 +145,8 @@ public final class LeaderlessElections {
         long running = groups.stream()
                 .filter(group -> group.state() == GroupLeadership.State.ELECTING && group.inRoleMs() < SLOT_TIMEOUT_MS)
                 .count();
-        long free = held && leaderless.size() > MAX_CONCURRENT_ELECTIONS ? 0 : limit.get() - running;
+        backlog = leaderless.size() > MAX_CONCURRENT_ELECTIONS;
+        long free = held && backlog ? 0 : limit.get() - running;
         List<UUID> start = new ArrayList<>();
         for (GroupLeadership group : byPriority(groups)) {
             Attempts attempt = attempts(group.group());
@@ -156,6 +158,11 @@ public final class LeaderlessElections {
             }
         }
         return start;
+    }
+
+    /** Whether more groups lacked a leader in the last call of {@link #decide} than can elect at once. */
+    boolean hasBacklog() {
+        return backlog;
     }
 
     private void observeEnd(GroupLeadership group, long nowMs) {

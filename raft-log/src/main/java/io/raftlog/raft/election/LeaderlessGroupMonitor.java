@@ -47,6 +47,8 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
     /** Only the monitor's thread adds and removes groups, so a removal cannot undo the event of a step-down. */
     private final TimerQueue timers;
 
+    private volatile boolean backlog;
+
     // These fields are used only by the monitor's thread.
     private final LeaderlessElections schedule;
     private final Set<UUID> leaderless = new HashSet<>();
@@ -111,6 +113,11 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
         runAfter(0, () -> schedule.release(preferredHere));
     }
 
+    /** See {@link LeaderlessElections#hasBacklog}. */
+    public boolean hasBacklog() {
+        return backlog;
+    }
+
     private void watch(UUID group) {
         changed.add(group);
         schedulePoll(MIN_POLL_INTERVAL_MS);
@@ -153,6 +160,7 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
 
             schedule.decide(groups, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()))
                     .forEach(this::startElection);
+            backlog = schedule.hasBacklog();
         } catch (RuntimeException | Error e) {
             // Do not rethrow, because no poll would follow, and so no election.
             LOG.warn("checking for groups without a leader failed; will retry", e);

@@ -390,6 +390,11 @@ public final class RaftHost implements AutoCloseable {
         leaderlessGroups.release(preferredHere);
     }
 
+    /** Whether more groups lack a leader than can elect at once, as after a restart of all nodes. */
+    public boolean hasElectionBacklog() {
+        return leaderlessGroups.hasBacklog();
+    }
+
     /**
      * Checks a group's checkpoint, saved log, vote and durable mark on the device, and writes the damaged ones again from memory.
      * Only a start reads them otherwise, which would quarantine the replica. Blocks. Does nothing unless the group is open.

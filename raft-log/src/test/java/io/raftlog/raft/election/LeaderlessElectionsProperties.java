@@ -245,6 +245,17 @@ class LeaderlessElectionsProperties {
     }
 
     @Property(tries = 20)
+    void aBacklogLastsWhileMoreGroupsLackALeaderThanCanElectAtOnce(@ForAll long seed) {
+        var elections = idle(seed);
+
+        elections.decide(leaderless(LeaderlessElections.MAX_CONCURRENT_ELECTIONS + 1, 5_000), 0);
+        assertThat(elections.hasBacklog()).isTrue();
+
+        elections.decide(leaderless(LeaderlessElections.MAX_CONCURRENT_ELECTIONS, 5_000), 0);
+        assertThat(elections.hasBacklog()).isFalse();
+    }
+
+    @Property(tries = 20)
     void aStartingNodeHoldsBackOnlyALargeBacklog(@ForAll long seed) {
         var elections = idle(seed);
         UUID metadata = new UUID(1, 0);

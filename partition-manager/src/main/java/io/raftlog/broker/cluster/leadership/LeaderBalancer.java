@@ -54,8 +54,8 @@ public final class LeaderBalancer {
     /** How long librdkafka stays with a follower unless it sees another leader. */
     private static final Duration FOLLOWER_STICKINESS = Duration.ofMinutes(5);
 
-    /** The longest wait for the jobs of Kafka's share consumers. Kafka itself balances leaders at this interval. */
-    private static final Duration MAX_WAIT_FOR_JOBS = Duration.ofMinutes(5);
+    /** The longest time for which a transfer is postponed. Kafka itself balances leaders at this interval. */
+    private static final Duration MAX_POSTPONEMENT = Duration.ofMinutes(5);
 
     private final int nodeId;
     private final Supplier<MetadataImage> images;
@@ -64,7 +64,7 @@ public final class LeaderBalancer {
     private final Duration contactTimeout;
     private final IntPredicate mayLead;
     private final IntPredicate suspected;
-    private final Predicate<PartitionId> wouldRepeatJobs;
+    private final Predicate<PartitionId> shouldPostpone;
 
     private final LongSupplier nanoTime;
 
@@ -82,7 +82,7 @@ public final class LeaderBalancer {
      */
     private final Map<PartitionId, Long> handedOverNanos = new HashMap<>();
 
-    /** When the transfer of a misplaced partition first had to wait for jobs. */
+    /** When the transfer of a misplaced partition was first postponed. */
     private final Map<UUID, Long> waitingSinceNanos = new HashMap<>();
 
     /** The partitions that this node leads although it is not their preferred leader. */
@@ -98,7 +98,7 @@ public final class LeaderBalancer {
      * @param led the partitions that this node leads, with their leader epochs
      * @param contactTimeout a follower counts as alive if it responded within this time
      * @param mayLead tests whether a node is eligible for leadership
-     * @param wouldRepeatJobs tests whether a change of a partition's leader would make jobs of a queue run again
+     * @param shouldPostpone tests whether a transfer of a partition would do harm now. It is postponed for at most five minutes
      */
     public LeaderBalancer(
             int nodeId,
@@ -108,7 +108,7 @@ public final class LeaderBalancer {
             Duration contactTimeout,
             IntPredicate mayLead,
             IntPredicate suspected,
-            Predicate<PartitionId> wouldRepeatJobs,
+            Predicate<PartitionId> shouldPostpone,
             LongSupplier nanoTime) {
         this.nodeId = nodeId;
         this.images = images;
@@ -117,7 +117,7 @@ public final class LeaderBalancer {
         this.contactTimeout = contactTimeout;
         this.mayLead = mayLead;
         this.suspected = suspected;
-        this.wouldRepeatJobs = wouldRepeatJobs;
+        this.shouldPostpone = shouldPostpone;
         this.nanoTime = nanoTime;
     }
 
@@ -143,7 +143,7 @@ public final class LeaderBalancer {
                 eligiblePasses.remove(id.asUuid());
             } else if (passesSinceTransfer.remove(id.asUuid()) != null) {
                 eligiblePasses.put(id.asUuid(), -RETURN_BACKOFF_PASSES);
-            } else if (eligiblePasses.merge(id.asUuid(), 1, Integer::sum) >= STABLE_PASSES && !waitsForJobs(id)) {
+            } else if (eligiblePasses.merge(id.asUuid(), 1, Integer::sum) >= STABLE_PASSES && !isPostponed(id)) {
                 batch.add(new Transfer(id, preferred));
             }
             if (batch.size() == batchSize) {
@@ -160,10 +160,10 @@ public final class LeaderBalancer {
         transfer(batch, image);
     }
 
-    private boolean waitsForJobs(PartitionId id) {
+    private boolean isPostponed(PartitionId id) {
         long now = nanoTime.getAsLong();
-        return wouldRepeatJobs.test(id)
-                && now - waitingSinceNanos.computeIfAbsent(id.asUuid(), first -> now) < MAX_WAIT_FOR_JOBS.toNanos();
+        return shouldPostpone.test(id)
+                && now - waitingSinceNanos.computeIfAbsent(id.asUuid(), first -> now) < MAX_POSTPONEMENT.toNanos();
     }
 
     private void findMisplaced(MetadataImage image) {
