@@ -15,7 +15,6 @@ import io.raftlog.broker.listener.kafka.ReplacedClasses;
 import io.raftlog.broker.runtime.Resources;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.LogMaintenance;
-import io.raftlog.broker.storage.Tiering;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.LocalDisk;
@@ -233,24 +232,13 @@ public final class Node implements AutoCloseable {
                 context.threads().requests()));
         context.notices().add(coordinator::notices);
         Consensus consensus = Consensus.start(context, storage, coordinator);
-        var tiering = new Tiering(
-                config.nodeId(),
-                storage.directory().directoryId(),
-                config.remote(),
-                storage.bucket(),
-                context.images(),
-                storage.replicas(),
-                storage.space(),
-                () -> consensus.metadata().leaderId() == config.nodeId(),
-                context.clock(),
-                System::nanoTime);
         LogMaintenance logs = resources.add(new LogMaintenance(
                 config,
                 context.images(),
                 storage.directory(),
                 storage.replicas(),
                 storage.space(),
-                tiering,
+                storage.bucket(),
                 consensus::busyPartitions,
                 context.clock(),
                 context.tasks(),
@@ -261,6 +249,7 @@ public final class Node implements AutoCloseable {
                         id -> consensus.liveness().leaders().find(id).map(leader -> leader.nodeId()),
                         consensus.reports()::report,
                         consensus.metadata().groupId(),
+                        () -> consensus.metadata().leaderId() == config.nodeId(),
                         consensus.host()::scrub)));
         context.monitoring().ifPresent(monitoring -> monitoring.metrics().register(logs));
         context.notices().add(logs::notices);

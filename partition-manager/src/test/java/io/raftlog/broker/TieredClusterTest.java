@@ -217,6 +217,64 @@ class TieredClusterTest {
         assertThat(readAll()).isEqualTo(acknowledged);
     }
 
+    /** Nobody reads the object after it has rotted, so only the deletion of the old replica can notice that. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anObjectIsWrittenAgainFromTheRetiredCopyThatHasItsLastIntactRecords(boolean missing) throws Exception {
+        leaveOnlyNode3WithTheFirstRecord();
+        Path object = objects().get(0);
+        byte[] intact = Files.readAllBytes(object);
+        if (missing) {
+            Files.delete(object);
+            Files.delete(Path.of(object.toString().replace(".log", ".index")));
+        } else {
+            byte[] damaged = intact.clone();
+            damaged[damaged.length - 1] ^= 1;
+            Files.write(object, damaged);
+        }
+
+        nodes.startNode(3);
+
+        eventually().ignoreExceptions().until(() -> isRebuilt(3) && !hasRetiredCopy(3));
+        assertThat(object).as("the restored object").hasBinaryContent(intact);
+        assertThat(readAll()).isEqualTo(acknowledged);
+    }
+
+    @Test
+    void aRetiredCopyOutlastsAnOutageOfTheBucket() throws Exception {
+        leaveOnlyNode3WithTheFirstRecord();
+        Files.move(bucket(), folder.resolve("away"));
+
+        nodes.startNode(3);
+
+        eventually().ignoreExceptions().until(() -> isRebuilt(3));
+        awaitNotice(3, "cannot use the bucket");
+        assertThat(hasRetiredCopy(3)).as("the retired copy is kept").isTrue();
+
+        Files.move(folder.resolve("away"), bucket());
+        eventually().until(() -> !hasRetiredCopy(3));
+    }
+
+    /** The other nodes then have that record only in the bucket. Node 3 is stopped, and its replica is rebuilt when it starts. */
+    private void leaveOnlyNode3WithTheFirstRecord() throws Exception {
+        start(3, Map.of("remote.storage.enable", "true", "segment.ms", "1"));
+        produce();
+        eventually().until(() -> uploadedEnd() == 1 && segments(3).last() == 1);
+        nodes.stop(3);
+        nodes.files(3).loseVotes(NodeFiles.groupOf(orders));
+        nodes.setConfig("orders", "local.retention.ms", "0");
+        produce();
+        leaveTheDisks();
+    }
+
+    private boolean isRebuilt(int nodeId) {
+        return segments(nodeId).first() > 0;
+    }
+
+    private boolean hasRetiredCopy(int nodeId) throws IOException {
+        return nodes.files(nodeId).partitions().stream().anyMatch(name -> name.contains(".retired-"));
+    }
+
     @Test
     void aLostObjectIsNoticedBeforeAConsumerNeedsItAndResetsNoOffset() throws Exception {
         start(1, TIERED);

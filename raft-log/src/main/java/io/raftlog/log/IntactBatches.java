@@ -51,6 +51,14 @@ public record IntactBatches(ByteBuffer batches, long firstDirtyOffset, long remo
         return new IntactBatches(batches, firstDirtyOffset, RemovedTombstones.read(disk, directory));
     }
 
+    /** The lowest offset that the files in a directory can have; {@link Long#MAX_VALUE} if there are none. */
+    public static long firstOffset(Disk disk, Path directory) throws IOException {
+        return filesWith(disk, directory, 0, Long.MAX_VALUE).stream()
+                .mapToLong(LogFile::baseOffset)
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+
     /** A file of an unfinished {@link SegmentSwap} comes first, because the files that it replaces may be gone. */
     private static List<LogFile> filesWith(Disk disk, Path directory, long fromOffset, long toOffset)
             throws IOException {

@@ -1,5 +1,6 @@
 package io.raftlog.partition;
 
+import io.raftlog.log.BatchSource;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.TieringPolicy;
 import io.raftlog.log.disk.IoThrottle;
@@ -9,6 +10,7 @@ import io.raftlog.log.remote.RemoteReadException;
 import io.raftlog.log.remote.RemoteSegment;
 import io.raftlog.log.remote.RemoteSegments;
 import io.raftlog.log.remote.RemoteUpload;
+import io.raftlog.log.remote.SegmentCopies;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.ChangeRemote;
 import io.raftlog.partition.v1.RemoteChange;
@@ -34,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * Moves a replica's records to the bucket; see {@code docs/design/tiering.md}. The leader uploads, and lists each upload with a Raft command.
  * Each replica deletes a local segment only after it has itself read the same records from the bucket.
  *
- * <p>Thread-safe, but only one thread at a time may call {@link #advance}, {@link #check} and {@link #sweep}. These block, and throw {@link
- * io.raftlog.log.LogClosedException} if a seed replaces the files meanwhile.
+ * <p>Thread-safe, but only one thread at a time may call {@link #advance}, {@link #check}, {@link #verify} and {@link #sweep}. These block, and
+ * throw {@link io.raftlog.log.LogClosedException} if a seed replaces the files meanwhile.
  */
 public final class ReplicaTiering {
     /** The cluster level from which a partition may have remote segments. */
@@ -53,12 +55,14 @@ public final class ReplicaTiering {
      * @param generationOf the number of recoveries from a lost majority before a term
      * @param diskIsShort whether uploaded segments are deleted regardless of the local retention
      * @param uploads limits the rate of uploads
+     * @param copies the partition's other replicas and its retired copies, from which damaged objects are written again
      */
     public record Context(
             Supplier<TieredTopic> topic,
             LongToIntFunction generationOf,
             boolean diskIsShort,
             IoThrottle uploads,
+            List<BatchSource> copies,
             long nowMs) {}
 
     /** A manifest that this replica has written. */
@@ -167,7 +171,7 @@ public final class ReplicaTiering {
         long term = leader == null ? 0 : leader.term();
         if (term != 0 && term != checkedTerm) {
             unlisted = Optional.empty();
-            check();
+            check(context);
             checkedTerm = term;
         }
         if (isForeign) {
@@ -209,8 +213,8 @@ public final class ReplicaTiering {
     }
 
     /**
-     * Uploads the rest of a damaged first segment, once the log start offset has passed the part that the disk lacks. Without that part,
-     * {@link #rewrite} cannot restore the segment, and it would keep all later records on the disks.
+     * Uploads the rest of a damaged first segment, once the log start offset has passed the part that the disk lacks. Unless another copy has
+     * that part, {@link #rewrite} cannot restore the segment, and it would keep all later records on the disks.
      */
     private boolean replaceFirst(long term, OpenFiles files, Context context) throws IOException {
         AppliedCommands.Start start = files.applied().start();
@@ -354,13 +358,39 @@ public final class ReplicaTiering {
         return end > from;
     }
 
+    /**
+     * The segments with records in a range that this replica has only in the bucket. Cheap.
+     *
+     * @param from inclusive
+     * @param to exclusive
+     * @throws RemoteReadException if the list is not known at the moment
+     */
+    public List<RemoteSegment> remoteOnly(long from, long to) throws RemoteReadException {
+        requireLogStart();
+        OpenFiles files = machine.openFiles();
+        AppliedCommands.Start start = files.applied().start();
+        return start.remote()
+                .within(Math.max(from, start.offset()), Math.min(to, files.log().startOffset()));
+    }
+
+    /** Reads a segment from the bucket. Returns whether it is intact; otherwise it is now part of the {@link #damage}. */
+    public boolean verify(RemoteSegment segment) throws IOException {
+        try {
+            machine.remote().verify(segment, 0, Long.MAX_VALUE);
+            return true;
+        } catch (DamagedObjectException damaged) {
+            LOG.debug("partition {}: {}", id, damaged.getMessage());
+            return false;
+        }
+    }
+
     /** Whether {@link #check} may change anything. Cheap. */
     public boolean needsCheck() {
         return isForeign || !damage().isEmpty();
     }
 
-    /** Looks for missing objects, and writes missing and damaged ones again from the local segments, where those still exist. */
-    public void check() throws IOException {
+    /** Looks for missing objects, and writes missing and damaged ones again, if any disk still has their batches. */
+    public void check(Context context) throws IOException {
         OpenFiles files = machine.openFiles();
         AppliedCommands.Start start = files.applied().start();
         RemoteLog.Listing listing = machine.remote().list(start.remote());
@@ -372,9 +402,9 @@ public final class ReplicaTiering {
         if (isForeign) {
             return;
         }
-        for (RemoteSegment segment : damage().keySet()) {
+        for (RemoteSegment segment : damage().descendingKeySet()) {
             try {
-                if (!rewrite(segment, files) && !machine.remote().isMissing(segment)) {
+                if (!rewrite(segment, files, context) && !machine.remote().isMissing(segment)) {
                     // The damage may have happened on the way, or another replica may have repaired it.
                     machine.remote().verify(segment, 0, Long.MAX_VALUE);
                 }
@@ -384,20 +414,21 @@ public final class ReplicaTiering {
         }
     }
 
-    /** Returns false unless the local log has exactly the batches of the segment. */
-    private boolean rewrite(RemoteSegment segment, OpenFiles files) throws IOException {
+    /** Returns false unless the local log and the other copies have exactly the batches of the segment. */
+    private boolean rewrite(RemoteSegment segment, OpenFiles files, Context context) throws IOException {
         long committedEnd = files.writes().writtenEnd(files.applied().nextOffset());
-        if (segment.baseOffset() < files.log().startOffset()
-                || segment.endOffset() != segment.objectEndOffset()
-                || segment.endOffset() > committedEnd) {
+        if (segment.endOffset() != segment.objectEndOffset() || segment.endOffset() > committedEnd) {
             return false;
         }
-        RemoteUpload upload = RemoteUpload.of(
-                files.log(), segment.baseOffset(), segment.endOffset(), committedEnd, segment.generation(), 0);
-        if (upload.segment().hash() != segment.hash()) {
+        Optional<RemoteUpload> upload = segment.baseOffset() >= files.log().startOffset()
+                ? Optional.of(RemoteUpload.of(
+                        files.log(), segment.baseOffset(), segment.endOffset(), committedEnd, segment.generation(), 0))
+                : new SegmentCopies(machine.remote(), files.log(), context.copies(), files.applied()::epochOf)
+                        .upload(segment, files.applied().remote());
+        if (upload.isEmpty() || upload.get().segment().hash() != segment.hash()) {
             return false;
         }
-        machine.remote().upload(upload);
+        machine.remote().upload(upload.get());
         LOG.warn(
                 "partition {}: the offsets {} to {} were missing or damaged in the bucket, and were uploaded again",
                 id,

@@ -28,6 +28,11 @@ public record RetiredCopy(Disk disk, Path directory) {
      */
     public record Last(long offset, int leaderEpoch, boolean committed) {}
 
+    /** See {@link IntactBatches#firstOffset}. */
+    public long firstOffset() throws IOException {
+        return IntactBatches.firstOffset(disk, directory);
+    }
+
     /** The last record of the copy's checkpoint, if that is readable, and the last intact one after it, if there is one. */
     public List<Last> lastRecords() throws IOException {
         Optional<Last> checkpointed = lastCheckpointed();

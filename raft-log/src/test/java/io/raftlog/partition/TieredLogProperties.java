@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.io.ByteSource;
 import io.raftlog.common.FileTree;
 import io.raftlog.log.AbortedTransaction;
+import io.raftlog.log.BatchSource;
 import io.raftlog.log.BatchSpan;
 import io.raftlog.log.CommittedBatches;
+import io.raftlog.log.IntactBatches;
 import io.raftlog.log.LogSettings;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.StoredBatches;
@@ -16,8 +18,10 @@ import io.raftlog.log.remote.DamagedObjectException;
 import io.raftlog.log.remote.DownloadPendingException;
 import io.raftlog.log.remote.RemoteCache;
 import io.raftlog.log.remote.RemoteLog;
+import io.raftlog.log.remote.RemoteSegment;
 import io.raftlog.log.remote.RemoteSegments;
 import io.raftlog.log.remote.RemoteUpload;
+import io.raftlog.log.remote.SegmentCopies;
 import io.raftlog.model.PartitionId;
 import io.raftlog.objectstore.DirectoryStore;
 import io.raftlog.objectstore.ObjectStore;
@@ -45,6 +49,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.function.LongToIntFunction;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
@@ -53,6 +58,8 @@ import net.jqwik.api.Property;
 class TieredLogProperties {
     private static final int PRODUCERS = 3;
     private static final int MAX_TIMESTAMP = 50;
+    private static final int LEADER_EPOCH = 1;
+    private static final int LEADER_EPOCH_POSITION = 12;
 
     @Property(tries = 25)
     void everyReadEqualsThatOfALocalLogWhileTheStoreFails(@ForAll long seed) throws Exception {
@@ -133,6 +140,65 @@ class TieredLogProperties {
         }
     }
 
+    /** The local log has lost a prefix. One source fails, and another has a history with other leader epochs. */
+    @Property(tries = 25)
+    void lostObjectsAreWrittenAgainFromAnotherCopyOfTheirBatches(@ForAll long seed) throws Exception {
+        var random = new Random(seed);
+        Path folder = Files.createTempDirectory("tiered-log");
+        var store = new DirectoryStore(folder);
+        try (PartitionLog copy = PartitionLog.open(folder.resolve("copy"), new LogSettings(1 << 30, 512));
+                PartitionLog log = PartitionLog.open(folder.resolve("log"), new LogSettings(1 << 30, 512));
+                var bucket = new Bucket(() -> store, new RemoteCache(0))) {
+            List<Long> boundaries = write(random, copy, log);
+            var remote = new RemoteLog(bucket, new PartitionId(PartitionId.toTopicId(UUID.randomUUID()), 0));
+            RemoteSegments segments = RemoteSegments.NONE;
+            for (long boundary : boundaries) {
+                if (random.nextInt(6) == 0) {
+                    RemoteUpload upload = RemoteUpload.of(log, segments.endOffset(), boundary, log.endOffset(), 0, 0);
+                    remote.upload(upload);
+                    segments = segments.plus(upload.segment(), 0);
+                }
+            }
+            log.deleteBefore(random.nextLong(segments.endOffset() + 1));
+            for (String key : store.list(remote.prefix()).keySet()) {
+                if (random.nextBoolean()) {
+                    store.delete(key);
+                }
+            }
+            BatchSource down = (from, to) -> {
+                throw new IOException("down");
+            };
+            BatchSource intact = (from, to) ->
+                    List.of(IntactBatches.read(copy.disk(), copy.directory(), from, Math.min(to, log.startOffset())));
+            BatchSource diverged = (from, to) -> {
+                List<IntactBatches> found = intact.read(from, to);
+                ByteBuffer batches = found.getFirst().batches();
+                int position = 0;
+                for (RecordBatch batch : RecordBatches.in(batches)) {
+                    batches.putInt(position + LEADER_EPOCH_POSITION, batch.leaderEpoch() + random.nextInt(2));
+                    position += batch.sizeInBytes();
+                }
+                return found;
+            };
+            LongToIntFunction epochOf = offset -> LEADER_EPOCH;
+
+            for (RemoteSegment segment : segments.segments().reversed()) {
+                assertThat(new SegmentCopies(remote, log, List.of(down), epochOf)
+                                .upload(segment, segments)
+                                .isPresent())
+                        .as("whether the local log is enough")
+                        .isEqualTo(segment.baseOffset() >= log.startOffset());
+                RemoteUpload upload = new SegmentCopies(remote, log, List.of(down, diverged, intact), epochOf)
+                        .upload(segment, segments)
+                        .orElseThrow();
+                assertThat(upload.segment()).as("the restored segment").isEqualTo(segment);
+                remote.upload(upload);
+            }
+        } finally {
+            FileTree.delete(folder);
+        }
+    }
+
     /** Writes records, gaps and interleaved transactions to both logs, and returns the offsets at which batches end. */
     private static List<Long> write(Random random, PartitionLog model, PartitionLog log) throws IOException {
         List<Long> boundaries = new ArrayList<>();
@@ -163,7 +229,7 @@ class TieredLogProperties {
                     open.putIfAbsent(producer, offset);
                 }
             }
-            RecordBatch batch = RecordBatch.of(bytes.putLong(0, offset));
+            RecordBatch batch = RecordBatch.of(bytes.putLong(0, offset).putInt(LEADER_EPOCH_POSITION, LEADER_EPOCH));
             var span = new BatchSpan(
                     offset,
                     batch.nextOffset(),

@@ -41,6 +41,13 @@ final class TieringMutants {
                             .isLeftOut()),
                     cluster("aDamagedObjectIsWrittenAgainBeforeItsRecordsLeaveTheDisk", "expected binary content")),
             new Mutant(
+                    "M42-retired",
+                    "a retired copy is deleted without reading the objects with its records",
+                    List.of(in(TIERING, "remoteOnly")
+                            .calls(REMOTE + "RemoteSegments", "within")
+                            .becomes(BUGS + "noSegments")),
+                    cluster("aRetiredCopyOutlastsAnOutageOfTheBucket", "the retired copy is kept")),
+            new Mutant(
                     "M42-recovery",
                     "retention deletes the objects of a history that a recovery has abandoned",
                     List.of(in(TIERING, "sweep")

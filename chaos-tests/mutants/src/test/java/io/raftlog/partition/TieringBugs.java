@@ -1,6 +1,8 @@
 package io.raftlog.partition;
 
 import io.raftlog.log.AbortedTransaction;
+import io.raftlog.log.remote.RemoteSegment;
+import io.raftlog.log.remote.RemoteSegments;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,6 +18,10 @@ public final class TieringBugs {
 
     public static long anyOffset(LogMaintainer maintainer) {
         return Long.MAX_VALUE;
+    }
+
+    public static List<RemoteSegment> noSegments(RemoteSegments listed, long from, long to) {
+        return List.of();
     }
 
     /** Takes the objects of every generation for the partition's own. */

@@ -10,6 +10,7 @@ import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.log.Throttle;
 import io.raftlog.log.compaction.LogCleaner;
+import io.raftlog.log.remote.Bucket;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.v1.Command;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
@@ -51,7 +53,7 @@ public final class LogMaintenance implements AutoCloseable {
      */
     private static final int COMPACTION_MEMORY_BYTES = (int) Math.min(HeapShare.COMPACTION.bytes(), 32 << 20);
     /**
-     * The Raft groups and the other nodes, as the scrub and repairs need them.
+     * The Raft groups and the other nodes, as the scrub, repairs and tiering need them.
      *
      * @param isDown whether the failure detector suspects a node
      * @param leaders the node that leads a partition, if it is another one
@@ -64,6 +66,7 @@ public final class LogMaintenance implements AutoCloseable {
             Function<PartitionId, Optional<Integer>> leaders,
             Consumer<Command> reports,
             UUID metadataGroup,
+            BooleanSupplier leadsMetadata,
             Function<UUID, List<String>> scrub) {}
 
     /**
@@ -107,7 +110,7 @@ public final class LogMaintenance implements AutoCloseable {
             DataDirectory directory,
             OpenReplicas replicas,
             DiskSpaceGuard space,
-            Tiering tiering,
+            Bucket bucket,
             Supplier<Set<PartitionId>> busy,
             InstantSource clock,
             PeriodicTasks tasks,
@@ -150,11 +153,29 @@ public final class LogMaintenance implements AutoCloseable {
                 config.nodeId(), replicas, directory, peers, images::latest, cluster.reports(), System::nanoTime);
         this.repairTask = tasks.create("repair-batches", repairer::run);
         this.nodeId = config.nodeId();
-        this.retired = new RetiredCopies(
-                directory, replicas, scrub, images, cluster.port(), cluster.leaders(), System::nanoTime);
-        this.retirementTask = tasks.create("retired-copies", retired::run);
-        this.tiering = tiering;
+        this.tiering = new Tiering(
+                nodeId,
+                directory.directoryId(),
+                config.remote(),
+                bucket,
+                images,
+                replicas,
+                peers,
+                space,
+                cluster.leadsMetadata(),
+                clock,
+                System::nanoTime);
         this.tieringTask = tasks.create("tiering", tiering::run);
+        this.retired = new RetiredCopies(
+                directory,
+                replicas,
+                scrub,
+                tiering::verify,
+                images,
+                cluster.port(),
+                cluster.leaders(),
+                System::nanoTime);
+        this.retirementTask = tasks.create("retired-copies", retired::run);
         this.registrations = List.of(peers.serve(), retired.serve());
     }
 

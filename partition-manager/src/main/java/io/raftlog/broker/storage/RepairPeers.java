@@ -3,6 +3,7 @@ package io.raftlog.broker.storage;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftlog.log.BatchSource;
 import io.raftlog.log.IntactBatches;
+import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.PartitionId;
 import io.raftlog.peer.v1.ReadBatchesRequest;
 import io.raftlog.peer.v1.ReadBatchesResponse;
@@ -13,7 +14,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
@@ -104,8 +107,10 @@ final class RepairPeers {
         return copies;
     }
 
-    /** @param nodeIds the nodes to ask, in this order. This node stands for its retired copies */
-    Session open(PartitionId id, Collection<Integer> nodeIds) {
+    /** The partition's replicas are asked first. Any other node may have a retired copy, and this node stands only for its retired ones. */
+    Session open(PartitionId id, MetadataImage image) {
+        Set<Integer> nodeIds = new LinkedHashSet<>(image.replicas(id));
+        nodeIds.addAll(image.nodes().keySet());
         return new Session(id, nodeIds);
     }
 

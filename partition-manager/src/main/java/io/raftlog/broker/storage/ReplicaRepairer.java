@@ -156,7 +156,7 @@ final class ReplicaRepairer {
 
     private boolean repair(PartitionReplica replica, RangeSet<Long> skipped) throws IOException {
         ReplicaRepair repair = replica.repair();
-        try (RepairPeers.Session session = peers.open(replica.id(), nodesToAsk(replica.id()))) {
+        try (RepairPeers.Session session = peers.open(replica.id(), images.get())) {
             Optional<SegmentRepair.Result> result = repair.attempt(session.sources(), skipped);
             if (result.isEmpty()) {
                 return false;
@@ -196,14 +196,6 @@ final class ReplicaRepairer {
         long backoff = Math.min(MAX_BACKOFF.toNanos(), POLL_INTERVAL.toNanos() << Math.min(attempts - 1, Byte.SIZE));
         damaged.put(replica, new State(report, attempts, nanoTime.getAsLong() + backoff));
         return attempts;
-    }
-
-    /** The partition's replicas come first. Any other node may have a retired copy. */
-    private Set<Integer> nodesToAsk(PartitionId id) {
-        MetadataImage image = images.get();
-        Set<Integer> nodeIds = new LinkedHashSet<>(image.replicas(id));
-        nodeIds.addAll(image.nodes().keySet());
-        return nodeIds;
     }
 
     private void requestRebuild(PartitionId id) {

@@ -5,6 +5,7 @@ import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import io.raftlog.broker.runtime.FullPass;
 import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.log.remote.RemoteSegment;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RecoveryPlan;
@@ -40,8 +41,9 @@ import org.slf4j.LoggerFactory;
  * deleted if its topic is, or once all of this holds:
  *
  * <ul>
- *   <li>The partition's leader has read all of its own log from its disk since the copy was retired.
- *   <li>The copy has no intact batch that is damaged there. Otherwise the leader is repaired from it first.
+ *   <li>The partition's leader has read all of its own log from its disk since the copy was retired. Those of the copy's records that
+ *       it has only in the bucket, it has read from there.
+ *   <li>The copy has no intact batch that is damaged there. Otherwise the leader or the bucket is repaired from it first.
  *   <li>The leader has all records of the copy that may have been acknowledged. Otherwise the partition has lost some, and the copy is
  *       moved to {@code abandoned/}.
  * </ul>
@@ -67,16 +69,30 @@ final class RetiredCopies {
 
     private static final long MAX_AGE_MS = Duration.ofDays(365).toMillis();
 
+    /** Verifies the records that a replica has only in the bucket. */
+    @FunctionalInterface
+    interface RemoteVerifier {
+        /**
+         * Returns all segments that the replica knows to be damaged, provided that it has read the others with such records within {@code
+         * maxAge}. Otherwise returns empty, and reads them in the background. Does not block.
+         *
+         * @param offsets closed-open
+         */
+        Optional<Set<RemoteSegment>> verify(PartitionReplica replica, Range<Long> offsets, Duration maxAge);
+    }
+
     /** A copy that waits for its leader's verification. */
     private static final class Waiting {
         final long seenNanos;
+        final long firstOffset;
         final List<RetiredCopy.Last> last;
 
         @Nullable
         CompletableFuture<VerifyReplicaResponse> response;
 
-        Waiting(long seenNanos, List<RetiredCopy.Last> last) {
+        Waiting(long seenNanos, long firstOffset, List<RetiredCopy.Last> last) {
             this.seenNanos = seenNanos;
+            this.firstOffset = firstOffset;
             this.last = last;
         }
     }
@@ -84,6 +100,7 @@ final class RetiredCopies {
     private final DataDirectory directory;
     private final OpenReplicas replicas;
     private final ReplicaScrubber scrubber;
+    private final RemoteVerifier remote;
     private final LatestMetadata images;
     private final PeerPort port;
     private final Function<PartitionId, Optional<Integer>> otherLeaders;
@@ -100,6 +117,7 @@ final class RetiredCopies {
             DataDirectory directory,
             OpenReplicas replicas,
             ReplicaScrubber scrubber,
+            RemoteVerifier remote,
             LatestMetadata images,
             PeerPort port,
             Function<PartitionId, Optional<Integer>> otherLeaders,
@@ -107,6 +125,7 @@ final class RetiredCopies {
         this.directory = directory;
         this.replicas = replicas;
         this.scrubber = scrubber;
+        this.remote = remote;
         this.images = images;
         this.port = port;
         this.otherLeaders = otherLeaders;
@@ -126,6 +145,11 @@ final class RetiredCopies {
         if (replica == null) {
             return VerifyReplicaResponse.getDefaultInstance();
         }
+        // This follows the scrub, so that it covers the segments that have left the disk meanwhile.
+        Optional<Set<RemoteSegment>> damagedObjects = remote.verify(replica, offsetsOf(request), maxAge);
+        if (damagedObjects.isEmpty()) {
+            return VerifyReplicaResponse.getDefaultInstance();
+        }
         var response = VerifyReplicaResponse.newBuilder()
                 .setTerm(replica.leadingEpoch())
                 .setLogStartOffset(replica.logStartOffset());
@@ -136,14 +160,19 @@ final class RetiredCopies {
                 replica.repair().inspection().damagedOffsets().asRanges()) {
             response.addDamagedBuilder().setFromOffset(damaged.lowerEndpoint()).setToOffset(damaged.upperEndpoint());
         }
-        replica.tiering()
-                .damage()
-                .keySet()
+        damagedObjects
+                .get()
                 .forEach(segment -> response.addDamagedBuilder()
                         .setFromOffset(segment.baseOffset())
                         .setToOffset(segment.endOffset()));
         // A replica that was deposed meanwhile has no term to compare with.
         return response.setVerified(response.getTerm() != 0).build();
+    }
+
+    private static Range<Long> offsetsOf(VerifyReplicaRequest request) {
+        long first = request.getFirstOffset();
+        return Range.closedOpen(
+                first, request.getOffsetsList().stream().map(last -> last + 1).reduce(first, Math::max));
     }
 
     List<StatusNotice> notices(int nodeId) {
@@ -158,7 +187,7 @@ final class RetiredCopies {
                         ErrorCode.RETIRED_COPY_KEPT,
                         "node " + nodeId + " has kept the files of a former replica for over an hour: " + overdue.get(0)
                                 + (overdue.size() > 1 ? " and " + (overdue.size() - 1) + " more" : ""),
-                        "they are deleted once the partition's leader runs 0.10.0 or later, and has verified its own files",
+                        "they are deleted once the partition's leader runs 0.10.0 or later, and has verified its own files and those in the bucket",
                         Severity.WARNING));
     }
 
@@ -195,7 +224,7 @@ final class RetiredCopies {
         }
         Waiting state = waiting.get(copy);
         if (state == null) {
-            state = new Waiting(nanoTime.getAsLong(), copy.lastRecords());
+            state = new Waiting(nanoTime.getAsLong(), copy.firstOffset(), copy.lastRecords());
             waiting.put(copy, state);
         }
         CompletableFuture<VerifyReplicaResponse> pending = state.response;
@@ -244,6 +273,7 @@ final class RetiredCopies {
                 .setGroupId(ByteStrings.of(id.asUuid()))
                 .setMaxAgeMs(
                         Duration.ofNanos(nanoTime.getAsLong() - state.seenNanos).toMillis())
+                .setFirstOffset(state.firstOffset)
                 .addAllOffsets(state.last.stream().map(RetiredCopy.Last::offset).toList())
                 .build();
         boolean leads =

@@ -1,9 +1,11 @@
 package io.raftlog.broker.storage;
 
 import com.google.common.collect.Comparators;
+import com.google.common.collect.Range;
 import io.raftlog.broker.config.RemoteSettings;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.log.BatchSource;
 import io.raftlog.log.LogClosedException;
 import io.raftlog.log.OffsetDeletedException;
 import io.raftlog.log.Throttle;
@@ -13,6 +15,7 @@ import io.raftlog.log.remote.Bucket;
 import io.raftlog.log.remote.Catalog;
 import io.raftlog.log.remote.Claims;
 import io.raftlog.log.remote.RemoteCache;
+import io.raftlog.log.remote.RemoteReadException;
 import io.raftlog.log.remote.RemoteSegment;
 import io.raftlog.log.remote.RemoteUpload;
 import io.raftlog.metadata.LatestMetadata;
@@ -63,7 +66,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>{@link #run} is confined to one thread. The other methods are thread-safe.
  */
-public final class Tiering implements AutoCloseable {
+final class Tiering implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Tiering.class);
 
     private static final int THREADS = 4;
@@ -93,7 +96,7 @@ public final class Tiering implements AutoCloseable {
     /** What the claims allow at one moment; see {@link ReplicaTiering#sweep}. */
     private record Sweep(Function<PartitionId, Long> claimedOffsets, Instant obsolete) {}
 
-    /** The work of one replica. Its fields belong to whoever has set {@link #busy}. */
+    /** The work of one replica. Its plain fields belong to whoever has set {@link #busy}. */
     private static final class Job {
         final AtomicBoolean busy = new AtomicBoolean();
 
@@ -112,6 +115,12 @@ public final class Tiering implements AutoCloseable {
         /** Since when the replica knows of damaged objects. */
         volatile @Nullable Trouble damage;
 
+        /** The segments that the deletion of a retired copy waits for. */
+        final Set<RemoteSegment> unverified = ConcurrentHashMap.newKeySet();
+
+        /** When the last read of such a segment began that found it intact. */
+        final Map<RemoteSegment, Long> verifiedNanos = new ConcurrentHashMap<>();
+
         Job(long nowNanos) {
             this.notBeforeNanos = nowNanos;
             this.checkNanos = nowNanos;
@@ -124,6 +133,7 @@ public final class Tiering implements AutoCloseable {
     private final Bucket bucket;
     private final LatestMetadata images;
     private final OpenReplicas replicas;
+    private final RepairPeers peers;
     private final DiskSpaceGuard space;
     private final BooleanSupplier leadsMetadata;
     private final InstantSource clock;
@@ -159,13 +169,14 @@ public final class Tiering implements AutoCloseable {
      * @param directoryId names this node in its claims
      * @param clock determines the age of records
      */
-    public Tiering(
+    Tiering(
             int nodeId,
             UUID directoryId,
             RemoteSettings settings,
             Bucket bucket,
             LatestMetadata images,
             OpenReplicas replicas,
+            RepairPeers peers,
             DiskSpaceGuard space,
             BooleanSupplier leadsMetadata,
             InstantSource clock,
@@ -176,6 +187,7 @@ public final class Tiering implements AutoCloseable {
         this.bucket = bucket;
         this.images = images;
         this.replicas = replicas;
+        this.peers = peers;
         this.space = space;
         this.leadsMetadata = leadsMetadata;
         this.clock = clock;
@@ -342,8 +354,8 @@ public final class Tiering implements AutoCloseable {
     private void step(PartitionReplica replica, Job job) {
         boolean more = false;
         job.running = continued(null, "an upload or a check does not finish");
-        try {
-            more = nanoTime.getAsLong() - job.notBeforeNanos >= 0 && work(replica, job);
+        try (RepairPeers.Session copies = peers.open(replica.id(), images.latest())) {
+            more = nanoTime.getAsLong() - job.notBeforeNanos >= 0 && work(replica, job, copies.sources());
         } catch (LogClosedException | OffsetDeletedException overtaken) {
             // A seed, a move or retention has taken the segments away. The next step sees that.
         } catch (CorruptLogException local) {
@@ -371,7 +383,7 @@ public final class Tiering implements AutoCloseable {
         }
     }
 
-    private boolean work(PartitionReplica replica, Job job) throws IOException {
+    private boolean work(PartitionReplica replica, Job job, List<BatchSource> copies) throws IOException {
         Optional<RegisteredTopic> topic = images.latest().topic(replica.id().topicId());
         if (topic.isEmpty()) {
             return false;
@@ -382,10 +394,19 @@ public final class Tiering implements AutoCloseable {
                 RecoveryPlan::recoveriesBefore,
                 space.isWithin(SHORT_SHARE),
                 uploads,
+                copies,
                 clock.millis());
+        Optional<RemoteSegment> unverified = job.unverified.stream().findAny();
+        if (unverified.isPresent()) {
+            long began = nanoTime.getAsLong();
+            if (tiering.verify(unverified.get())) {
+                job.verifiedNanos.put(unverified.get(), began);
+            }
+            job.unverified.remove(unverified.get());
+        }
         if (nanoTime.getAsLong() - job.checkNanos >= 0 && tiering.needsCheck()) {
             long began = nanoTime.getAsLong();
-            tiering.check();
+            tiering.check(context);
             // An object that stays damaged is read each time, which must not occupy the thread.
             job.checkNanos =
                     nanoTime.getAsLong() + Math.max(probeInterval.toNanos(), THREADS * (nanoTime.getAsLong() - began));
@@ -397,7 +418,30 @@ public final class Tiering implements AutoCloseable {
             job.swept = current;
         }
         job.trouble = null;
-        return more;
+        return more || !job.unverified.isEmpty();
+    }
+
+    /** See {@link RetiredCopies.RemoteVerifier#verify}. */
+    Optional<Set<RemoteSegment>> verify(PartitionReplica replica, Range<Long> offsets, Duration maxAge) {
+        List<RemoteSegment> segments;
+        try {
+            segments = replica.tiering().remoteOnly(offsets.lowerEndpoint(), offsets.upperEndpoint());
+        } catch (RemoteReadException listIsBeingRestored) {
+            return Optional.empty();
+        }
+        Set<RemoteSegment> damaged = replica.tiering().damage().keySet();
+        Job job = jobs.get(replica);
+        if (job == null) {
+            return segments.isEmpty() ? Optional.of(damaged) : Optional.empty();
+        }
+        job.verifiedNanos.keySet().removeIf(segment -> segment.endOffset() <= replica.logStartOffset());
+        long sinceNanos = nanoTime.getAsLong() - maxAge.toNanos();
+        List<RemoteSegment> unverified = segments.stream()
+                .filter(segment -> !damaged.contains(segment)
+                        && job.verifiedNanos.getOrDefault(segment, sinceNanos - 1) - sinceNanos < 0)
+                .toList();
+        job.unverified.addAll(unverified);
+        return unverified.isEmpty() ? Optional.of(damaged) : Optional.empty();
     }
 
     private static TieredTopic describe(RegisteredTopic topic) {
@@ -491,7 +535,7 @@ public final class Tiering implements AutoCloseable {
                                         + " from the bucket: " + first.getValue()
                                         + (damage.size() > 1 ? "; nor " + (damage.size() - 1) + " later segments" : "")
                                         + (others > 0 ? "; nor objects of " + others + " more partitions" : "")
-                                        + ". Consumers wait there, unless a replica still has the records",
+                                        + ". Consumers wait there, unless a node still has the records",
                                 "put the objects back, check " + RemoteSettings.URL + ", and wait a minute"
                                         + trimHint(replica, topic),
                                 Severity.PROBLEM)));

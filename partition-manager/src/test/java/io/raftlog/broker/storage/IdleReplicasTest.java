@@ -195,6 +195,7 @@ class IdleReplicasTest {
                 directory,
                 replicas,
                 scrubber,
+                (leader, offsets, maxAge) -> Optional.empty(),
                 new LatestMetadata(),
                 host.peers().port(),
                 partition -> Optional.empty(),

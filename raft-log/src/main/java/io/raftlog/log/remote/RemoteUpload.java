@@ -20,8 +20,8 @@ import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
 /**
- * Committed batches of a local log, as the two objects of a {@link RemoteSegment}. The objects depend only on the batches, so any replica
- * that has these can write a lost object again. Each read of the log checks the CRCs and the leader epochs.
+ * Committed batches, as the two objects of a {@link RemoteSegment}. The objects depend only on the batches, so a lost object can be written
+ * again from any copy of these. Each read checks the CRCs and the leader epochs.
  *
  * <p>Immutable.
  */
@@ -34,11 +34,37 @@ public final class RemoteUpload {
     /** Bounds the heap that an index takes. */
     private static final int MAX_ABORTED = 16_384;
 
-    private final PartitionLog log;
+    /** The committed part of a partition. Ranges include {@code from}, and exclude {@code to}. */
+    interface Source {
+        /** Returns about {@link #PART_BYTES} of whole batches, beginning with the one that has {@code from}. */
+        ByteBuffer read(long from, long to) throws IOException;
+
+        /** See {@link PartitionLog#abortedIn}. */
+        List<AbortedTransaction> abortedIn(long from, long to) throws IOException;
+    }
+
+    private record LocalSource(PartitionLog log) implements Source {
+        @Override
+        public ByteBuffer read(long from, long to) throws IOException {
+            try (StoredBatches batches = log.find(from, to, PART_BYTES)) {
+                if (batches.sizeInBytes() == 0) {
+                    throw new IOException(log.directory() + " has no whole batch from offset " + from + " to " + to);
+                }
+                return batches.read();
+            }
+        }
+
+        @Override
+        public List<AbortedTransaction> abortedIn(long from, long to) throws IOException {
+            return log.abortedIn(from, to);
+        }
+    }
+
+    private final Source log;
     private final RemoteSegment segment;
     private final byte[] index;
 
-    private RemoteUpload(PartitionLog log, RemoteSegment segment, byte[] index) {
+    private RemoteUpload(Source log, RemoteSegment segment, byte[] index) {
         this.log = log;
         this.segment = segment;
         this.index = index;
@@ -54,11 +80,16 @@ public final class RemoteUpload {
      */
     public static RemoteUpload of(PartitionLog log, long from, long to, long committedEnd, int generation, long nowMs)
             throws IOException {
+        return of(new LocalSource(log), from, to, committedEnd, generation, nowMs);
+    }
+
+    static RemoteUpload of(Source log, long from, long to, long committedEnd, int generation, long nowMs)
+            throws IOException {
         var parts = new Parts(from);
         var transactions = new OpenTransactions(log);
         boolean full = false;
         while (!full && parts.nextOffset < to) {
-            for (RecordBatch batch : RecordBatches.in(read(log, parts.nextOffset, to))) {
+            for (RecordBatch batch : RecordBatches.in(log.read(parts.nextOffset, to))) {
                 full = parts.bytes + batch.sizeInBytes() > MAX_BYTES || transactions.aborted.size() >= MAX_ABORTED;
                 if (full) {
                     break;
@@ -85,15 +116,6 @@ public final class RemoteUpload {
                 generation,
                 RemoteIndex.hashOf(index));
         return new RemoteUpload(log, segment, index);
-    }
-
-    private static ByteBuffer read(PartitionLog log, long from, long to) throws IOException {
-        try (StoredBatches batches = log.find(from, to, PART_BYTES)) {
-            if (batches.sizeInBytes() == 0) {
-                throw new IOException(log.directory() + " has no whole batch from offset " + from + " to " + to);
-            }
-            return batches.read();
-        }
     }
 
     public RemoteSegment segment() {
@@ -140,7 +162,7 @@ public final class RemoteUpload {
 
         private boolean fill() throws IOException {
             if (!buffered.hasRemaining() && nextOffset < segment.endOffset()) {
-                buffered = RemoteUpload.read(log, nextOffset, segment.endOffset());
+                buffered = log.read(nextOffset, segment.endOffset());
                 RecordBatches.in(buffered).forEach(batch -> nextOffset = batch.nextOffset());
             }
             return buffered.hasRemaining();
@@ -197,12 +219,12 @@ public final class RemoteUpload {
     private static final class OpenTransactions {
         final NavigableSet<AbortedTransaction> aborted =
                 new TreeSet<>(Comparator.comparingLong(AbortedTransaction::lastOffset));
-        private final PartitionLog log;
+        private final Source log;
 
         /** By producer id, the offset of the first batch whose marker has not been seen. */
         private final Map<Long, Long> open = new HashMap<>();
 
-        OpenTransactions(PartitionLog log) {
+        OpenTransactions(Source log) {
             this.log = log;
         }
 
@@ -236,7 +258,7 @@ public final class RemoteUpload {
         /** Reads on until all transactions have ended, and returns the aborted ones that overlap the segment. */
         List<AbortedTransaction> finish(long baseOffset, long endOffset, long committedEnd) throws IOException {
             for (long offset = endOffset; !open.isEmpty() && offset < committedEnd; ) {
-                for (RecordBatch batch : RecordBatches.in(read(log, offset, committedEnd))) {
+                for (RecordBatch batch : RecordBatches.in(log.read(offset, committedEnd))) {
                     if (batch.isControl()) {
                         end(batch);
                     }
