@@ -27,6 +27,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -253,6 +254,53 @@ class TieredClusterTest {
 
         Files.move(folder.resolve("away"), bucket());
         eventually().until(() -> !hasRetiredCopy(3));
+    }
+
+    /** As with a bad sector, or an archived object, the store fails without saying that the object is missing. */
+    @Test
+    void anUnreadableObjectHoldsUpOnlyTheDeletionOfTheRetiredCopy() throws Exception {
+        leaveOnlyNode3WithTheFirstRecord();
+        Path index = objects(".index").get(0);
+        Path saved = Files.copy(index, folder.resolve("saved"));
+        Files.move(Files.createSymbolicLink(folder.resolve("loop"), index), index, StandardCopyOption.ATOMIC_MOVE);
+
+        nodes.startNode(3);
+
+        eventually().ignoreExceptions().until(() -> isRebuilt(3));
+        for (int round = 0; round < 3; round++) {
+            leaveTheDisks();
+        }
+        assertThat(hasRetiredCopy(3)).isTrue();
+
+        Files.move(saved, index, StandardCopyOption.ATOMIC_MOVE);
+        eventually().until(() -> !hasRetiredCopy(3));
+    }
+
+    @Test
+    void onlyThePartsOfAnObjectWithTheRecordsOfARetiredCopyAreVerified() throws Exception {
+        start(1, Map.of("segment.ms", "1"));
+        for (long end = 1; end <= 2; end++) {
+            nodes.append(orders, "x".repeat(700_000));
+            long rolled = end;
+            eventually().until(() -> segments(1).last() == rolled);
+        }
+        Path replica = nodes.files(1).root().resolve("partitions/" + NodeFiles.groupOf(orders));
+        String second = "%020d.log".formatted(1);
+        byte[] batches = Files.readAllBytes(replica.resolve(second));
+        nodes.setConfig("orders", "remote.storage.enable", "true");
+        nodes.setConfig("orders", "local.retention.ms", "0");
+        leaveTheDisks();
+        nodes.stop(1);
+        byte[] object = Files.readAllBytes(objects().get(0));
+        assertThat(object).as("one object has both records").hasSizeGreaterThan(1_400_000);
+        object[1_000] ^= 1;
+        Files.write(objects().get(0), object);
+        Files.write(Files.createDirectory(Path.of(replica + ".retired-1")).resolve(second), batches);
+
+        nodes.startNode(1);
+
+        eventually().until(() -> !hasRetiredCopy(1));
+        assertThat(nodes.status(1).getNoticesList()).isEmpty();
     }
 
     /** The other nodes then have that record only in the bucket. Node 3 is stopped, and its replica is rebuilt when it starts. */

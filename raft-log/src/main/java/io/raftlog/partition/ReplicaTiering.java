@@ -373,10 +373,21 @@ public final class ReplicaTiering {
                 .within(Math.max(from, start.offset()), Math.min(to, files.log().startOffset()));
     }
 
-    /** Reads a segment from the bucket. Returns whether it is intact; otherwise it is now part of the {@link #damage}. */
-    public boolean verify(RemoteSegment segment) throws IOException {
+    /**
+     * Reads the parts of a segment that have records in a range, from the bucket. Damage elsewhere in the segment is not looked for, because it
+     * may be in records that are deleted, and would still keep the following ones on the disk.
+     *
+     * @param from inclusive
+     * @param to exclusive; the range must overlap the segment
+     * @return whether they are intact; otherwise the segment is now part of the {@link #damage}
+     */
+    public boolean verify(RemoteSegment segment, long from, long to) throws IOException {
+        long first = Math.max(from, machine.logStartOffset());
+        long end = Math.min(to, segment.endOffset());
         try {
-            machine.remote().verify(segment, 0, Long.MAX_VALUE);
+            if (first < end) {
+                machine.remote().verify(segment, first, end);
+            }
             return true;
         } catch (DamagedObjectException damaged) {
             LOG.debug("partition {}: {}", id, damaged.getMessage());

@@ -1,6 +1,8 @@
 package io.raftlog.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.io.ByteSource;
 import io.raftlog.common.FileTree;
@@ -49,6 +51,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongToIntFunction;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -193,6 +196,22 @@ class TieredLogProperties {
                         .orElseThrow();
                 assertThat(upload.segment()).as("the restored segment").isEqualTo(segment);
                 remote.upload(upload);
+
+                // Where the leader epochs are unknown, the source may change between the hash and the write.
+                var source = new AtomicReference<>(intact);
+                RemoteUpload hashed = new SegmentCopies(
+                                remote,
+                                log,
+                                List.of((from, to) ->
+                                        Objects.requireNonNull(source.get()).read(from, to)),
+                                offset -> RecordBatch.NO_LEADER_EPOCH)
+                        .upload(segment, segments)
+                        .orElseThrow();
+                source.set(diverged);
+                Throwable refusal = catchThrowable(() -> remote.upload(hashed));
+                assertThatCode(() -> remote.verify(segment, 0, Long.MAX_VALUE))
+                        .as("the object is intact after %s", refusal)
+                        .doesNotThrowAnyException();
             }
         } finally {
             FileTree.delete(folder);

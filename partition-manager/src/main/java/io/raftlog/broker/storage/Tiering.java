@@ -96,6 +96,9 @@ final class Tiering implements AutoCloseable {
     /** What the claims allow at one moment; see {@link ReplicaTiering#sweep}. */
     private record Sweep(Function<PartitionId, Long> claimedOffsets, Instant obsolete) {}
 
+    /** The records of a segment from offset {@code from}, inclusive, to {@code to}, exclusive. */
+    private record Slice(RemoteSegment segment, long from, long to) {}
+
     /** The work of one replica. Its plain fields belong to whoever has set {@link #busy}. */
     private static final class Job {
         final AtomicBoolean busy = new AtomicBoolean();
@@ -105,6 +108,7 @@ final class Tiering implements AutoCloseable {
 
         long notBeforeNanos;
         long checkNanos;
+        long verifyNanos;
 
         /** When the step that is running began; null between steps. */
         volatile @Nullable Trouble running;
@@ -115,15 +119,16 @@ final class Tiering implements AutoCloseable {
         /** Since when the replica knows of damaged objects. */
         volatile @Nullable Trouble damage;
 
-        /** The segments that the deletion of a retired copy waits for. */
-        final Set<RemoteSegment> unverified = ConcurrentHashMap.newKeySet();
+        /** What the deletion of a retired copy waits for. Its node asks again until the slices are verified. */
+        final Set<Slice> unverified = ConcurrentHashMap.newKeySet();
 
-        /** When the last read of such a segment began that found it intact. */
-        final Map<RemoteSegment, Long> verifiedNanos = new ConcurrentHashMap<>();
+        /** When the last read of such a slice began that found it intact. */
+        final Map<Slice, Long> verifiedNanos = new ConcurrentHashMap<>();
 
         Job(long nowNanos) {
             this.notBeforeNanos = nowNanos;
             this.checkNanos = nowNanos;
+            this.verifyNanos = nowNanos;
         }
     }
 
@@ -396,14 +401,7 @@ final class Tiering implements AutoCloseable {
                 uploads,
                 copies,
                 clock.millis());
-        Optional<RemoteSegment> unverified = job.unverified.stream().findAny();
-        if (unverified.isPresent()) {
-            long began = nanoTime.getAsLong();
-            if (tiering.verify(unverified.get())) {
-                job.verifiedNanos.put(unverified.get(), began);
-            }
-            job.unverified.remove(unverified.get());
-        }
+        boolean verified = verifyNext(replica, job);
         if (nanoTime.getAsLong() - job.checkNanos >= 0 && tiering.needsCheck()) {
             long began = nanoTime.getAsLong();
             tiering.check(context);
@@ -418,7 +416,33 @@ final class Tiering implements AutoCloseable {
             job.swept = current;
         }
         job.trouble = null;
-        return more || !job.unverified.isEmpty();
+        return more || verified;
+    }
+
+    /** Returns whether a slice was read. An object that cannot be read must not hold up the uploads, so a failure has its own backoff. */
+    private boolean verifyNext(PartitionReplica replica, Job job) {
+        long began = nanoTime.getAsLong();
+        Slice slice = job.unverified.stream().findAny().orElse(null);
+        if (slice == null || began - job.verifyNanos < 0) {
+            return false;
+        }
+        try {
+            if (replica.tiering().verify(slice.segment(), slice.from(), slice.to())) {
+                job.verifiedNanos.put(slice, began);
+            }
+            return true;
+        } catch (IOException e) {
+            LOG.info(
+                    "cannot verify the offsets {} to {} of {} in the bucket, so a retired copy stays: {}",
+                    slice.from(),
+                    slice.to() - 1,
+                    images.latest().nameOf(replica.id()),
+                    describe(e));
+            job.verifyNanos = nanoTime.getAsLong() + probeInterval.toNanos();
+            return false;
+        } finally {
+            job.unverified.remove(slice);
+        }
     }
 
     /** See {@link RetiredCopies.RemoteVerifier#verify}. */
@@ -434,11 +458,15 @@ final class Tiering implements AutoCloseable {
         if (job == null) {
             return segments.isEmpty() ? Optional.of(damaged) : Optional.empty();
         }
-        job.verifiedNanos.keySet().removeIf(segment -> segment.endOffset() <= replica.logStartOffset());
+        job.verifiedNanos.keySet().removeIf(slice -> slice.to() <= replica.logStartOffset());
         long sinceNanos = nanoTime.getAsLong() - maxAge.toNanos();
-        List<RemoteSegment> unverified = segments.stream()
-                .filter(segment -> !damaged.contains(segment)
-                        && job.verifiedNanos.getOrDefault(segment, sinceNanos - 1) - sinceNanos < 0)
+        List<Slice> unverified = segments.stream()
+                .filter(segment -> !damaged.contains(segment))
+                .map(segment -> new Slice(
+                        segment,
+                        Math.max(offsets.lowerEndpoint(), segment.baseOffset()),
+                        Math.min(offsets.upperEndpoint(), segment.endOffset())))
+                .filter(slice -> job.verifiedNanos.getOrDefault(slice, sinceNanos - 1) - sinceNanos < 0)
                 .toList();
         job.unverified.addAll(unverified);
         return unverified.isEmpty() ? Optional.of(damaged) : Optional.empty();
@@ -535,7 +563,7 @@ final class Tiering implements AutoCloseable {
                                         + " from the bucket: " + first.getValue()
                                         + (damage.size() > 1 ? "; nor " + (damage.size() - 1) + " later segments" : "")
                                         + (others > 0 ? "; nor objects of " + others + " more partitions" : "")
-                                        + ". Consumers wait there, unless a node still has the records",
+                                        + ". Consumers wait there, unless the nodes can upload the records again",
                                 "put the objects back, check " + RemoteSettings.URL + ", and wait a minute"
                                         + trimHint(replica, topic),
                                 Severity.PROBLEM)));

@@ -64,10 +64,14 @@ public final class RemoteUpload {
     private final RemoteSegment segment;
     private final byte[] index;
 
-    private RemoteUpload(Source log, RemoteSegment segment, byte[] index) {
+    /** The CRC-32C of all batches. */
+    private final long crc;
+
+    private RemoteUpload(Source log, RemoteSegment segment, byte[] index, long crc) {
         this.log = log;
         this.segment = segment;
         this.index = index;
+        this.crc = crc;
     }
 
     /**
@@ -115,7 +119,7 @@ public final class RemoteUpload {
                                 .orElseThrow(),
                 generation,
                 RemoteIndex.hashOf(index));
-        return new RemoteUpload(log, segment, index);
+        return new RemoteUpload(log, segment, index, parts.totalCrc.getValue());
     }
 
     public RemoteSegment segment() {
@@ -126,7 +130,10 @@ public final class RemoteUpload {
         return ByteSource.wrap(index);
     }
 
-    /** Each stream reads the log again, and holds one part in the heap. */
+    /**
+     * Each stream reads the log again, and holds one part in the heap. If it gets other bytes this time, it fails before its end, so that they
+     * replace no object.
+     */
     ByteSource batches() {
         return new ByteSource() {
             @Override
@@ -142,6 +149,7 @@ public final class RemoteUpload {
     }
 
     private final class BatchStream extends InputStream {
+        private final CRC32C readCrc = new CRC32C();
         private long nextOffset = segment.baseOffset();
         private ByteBuffer buffered = ByteBuffer.allocate(0);
 
@@ -164,6 +172,10 @@ public final class RemoteUpload {
             if (!buffered.hasRemaining() && nextOffset < segment.endOffset()) {
                 buffered = log.read(nextOffset, segment.endOffset());
                 RecordBatches.in(buffered).forEach(batch -> nextOffset = batch.nextOffset());
+                readCrc.update(buffered.duplicate());
+                if (nextOffset >= segment.endOffset() && readCrc.getValue() != crc) {
+                    throw new IOException("the batches of " + segment.name() + " have changed during their upload");
+                }
             }
             return buffered.hasRemaining();
         }
@@ -172,6 +184,7 @@ public final class RemoteUpload {
     /** Divides the batches into parts. */
     private static final class Parts {
         final List<RemoteIndex.Part> finished = new ArrayList<>();
+        final CRC32C totalCrc = new CRC32C();
         long nextOffset;
         int bytes;
         int firstEpoch;
@@ -199,6 +212,7 @@ public final class RemoteUpload {
                 maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
             }
             crc.update(batch.buffer());
+            totalCrc.update(batch.buffer());
             bytes += batch.sizeInBytes();
             nextOffset = batch.nextOffset();
         }

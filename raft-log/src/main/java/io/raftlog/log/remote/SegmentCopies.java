@@ -33,7 +33,7 @@ public final class SegmentCopies {
 
     /**
      * @param log the local log, which is asked before the {@code others}
-     * @param epochOf the leader epoch of a committed record; {@link RecordBatch#NO_LEADER_EPOCH} below the log start offset
+     * @param epochOf the leader epoch of a committed record; {@link RecordBatch#NO_LEADER_EPOCH} if it is unknown, as below the log start offset
      */
     public SegmentCopies(RemoteLog remote, PartitionLog log, List<BatchSource> others, LongToIntFunction epochOf) {
         BatchSource local = (from, to) -> List.of(IntactBatches.read(log.disk(), log.directory(), from, to));
