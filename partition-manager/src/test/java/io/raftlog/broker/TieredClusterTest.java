@@ -4,6 +4,10 @@ import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import io.raftlog.common.FileTree;
 import io.raftlog.log.disk.LocalDisk;
@@ -40,6 +44,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -63,6 +68,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Real nodes with a directory as their bucket. */
 @Slow("waits for uploads and deletions on real nodes")
@@ -256,24 +262,44 @@ class TieredClusterTest {
         eventually().until(() -> !hasRetiredCopy(3));
     }
 
-    /** As with a bad sector, or an archived object, the store fails without saying that the object is missing. */
+    /**
+     * As with a bad sector, or an archived object, the store fails without saying that the object is missing. The retired copy does not come
+     * from a rebuild, because the source of a seed keeps its segments for a minute; see {@code RaftLogHolds}.
+     */
     @Test
     void anUnreadableObjectHoldsUpOnlyTheDeletionOfTheRetiredCopy() throws Exception {
-        leaveOnlyNode3WithTheFirstRecord();
+        start(1, Map.of("segment.ms", "1"));
+        produce();
+        tierAndStopWithARetiredCopyOf(0);
         Path index = objects(".index").get(0);
         Path saved = Files.copy(index, folder.resolve("saved"));
         Files.move(Files.createSymbolicLink(folder.resolve("loop"), index), index, StandardCopyOption.ATOMIC_MOVE);
 
-        nodes.startNode(3);
+        var logger = (Logger) LoggerFactory.getLogger("io.raftlog.broker.storage.Tiering");
+        var log = new ListAppender<ILoggingEvent>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        logger.addAppender(log);
+        logger.setLevel(Level.INFO);
+        try {
+            nodes.startNode(1);
 
-        eventually().ignoreExceptions().until(() -> isRebuilt(3));
+            // The second read shows that the failure of the first was not taken for a verification.
+            eventually()
+                    .untilAsserted(() -> assertThat(List.copyOf(log.list))
+                            .filteredOn(line -> line.getMessage().startsWith("cannot verify"))
+                            .hasSizeGreaterThan(1));
+        } finally {
+            logger.setLevel(null);
+            logger.detachAppender(log);
+        }
         for (int round = 0; round < 3; round++) {
             leaveTheDisks();
         }
-        assertThat(hasRetiredCopy(3)).isTrue();
+        assertThat(hasRetiredCopy(1)).as("the retired copy is kept").isTrue();
 
         Files.move(saved, index, StandardCopyOption.ATOMIC_MOVE);
-        eventually().until(() -> !hasRetiredCopy(3));
+        eventually().until(() -> !hasRetiredCopy(1));
     }
 
     @Test
@@ -284,23 +310,29 @@ class TieredClusterTest {
             long rolled = end;
             eventually().until(() -> segments(1).last() == rolled);
         }
-        Path replica = nodes.files(1).root().resolve("partitions/" + NodeFiles.groupOf(orders));
-        String second = "%020d.log".formatted(1);
-        byte[] batches = Files.readAllBytes(replica.resolve(second));
-        nodes.setConfig("orders", "remote.storage.enable", "true");
-        nodes.setConfig("orders", "local.retention.ms", "0");
-        leaveTheDisks();
-        nodes.stop(1);
+        tierAndStopWithARetiredCopyOf(1);
         byte[] object = Files.readAllBytes(objects().get(0));
         assertThat(object).as("one object has both records").hasSizeGreaterThan(1_400_000);
         object[1_000] ^= 1;
         Files.write(objects().get(0), object);
-        Files.write(Files.createDirectory(Path.of(replica + ".retired-1")).resolve(second), batches);
 
         nodes.startNode(1);
 
         eventually().until(() -> !hasRetiredCopy(1));
         assertThat(nodes.status(1).getNoticesList()).isEmpty();
+    }
+
+    /** Moves all records to the bucket, stops the only node, and gives it a retired copy with the segment at this base offset. */
+    private void tierAndStopWithARetiredCopyOf(long baseOffset) throws IOException {
+        eventually().until(() -> segments(1).last() > baseOffset);
+        Path replica = nodes.files(1).root().resolve("partitions/" + NodeFiles.groupOf(orders));
+        String segment = "%020d.log".formatted(baseOffset);
+        byte[] batches = Files.readAllBytes(replica.resolve(segment));
+        nodes.setConfig("orders", "remote.storage.enable", "true");
+        nodes.setConfig("orders", "local.retention.ms", "0");
+        leaveTheDisks();
+        nodes.stop(1);
+        Files.write(Files.createDirectory(Path.of(replica + ".retired-1")).resolve(segment), batches);
     }
 
     /** The other nodes then have that record only in the bucket. Node 3 is stopped, and its replica is rebuilt when it starts. */
