@@ -1,108 +1,50 @@
 package io.raftlog.partition;
 
 import static io.raftlog.raft.Polling.await;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.Empty;
-import io.raftlog.format.Format;
-import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.AppendBatches;
 import io.raftlog.partition.PartitionLogCommand.Barrier;
-import io.raftlog.raft.ClusterNodes;
-import io.raftlog.raft.HostConfigs;
-import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.ProposalRejectedException;
-import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteFailureException;
 import io.raftlog.raft.RemoteGroupState;
-import io.raftlog.raft.host.RaftHost;
-import io.raftlog.raft.ratis.Bytes;
-import io.raftlog.raft.transport.PeerIds;
-import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;
-import io.raftlog.record.RecordBatchBuilder;
 import io.raftlog.record.TransactionMarker;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.MetadataProto;
-import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.proto.RaftProtos.StateMachineEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.util.ProtoUtils;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Sends forged messages to a real replica of a partition on node 3. The other nodes have no replica, and the test only
- * sends through their transports. Node 2 plays the leader.
- */
-class HostilePeersTest {
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
-    private static final Duration NEVER = Duration.ofMinutes(10);
-    private static final long TERM = 1_000;
-    private static final int VICTIM = 3;
-    private static final int LEADER = 2;
-    private static final int SUCCESSOR = 1;
+/** Sends forged messages to a real replica of a partition. */
+class HostilePeersTest extends ScriptedPeers {
     private static final int UNKNOWN_NODE = 4;
     private static final int OTHER_UNKNOWN_NODE = 5;
-    private static final PartitionId PARTITION = new PartitionId(PartitionId.toTopicId(new UUID(17, 42L << 32)), 0);
-    private static final UUID GROUP = PARTITION.asUuid();
     private static final PeerPort.Method<Empty, Empty> METHOD =
             new PeerPort.Method<>("secret", Empty.parser(), Empty.parser());
-
-    @TempDir
-    private Path folder;
-
-    private final List<RaftMember> nodes = LoopbackMembers.of(5);
-    private final List<RaftMember> members = nodes.subList(0, 3);
-    private final Map<Integer, RaftHost> hosts = new ConcurrentHashMap<>();
-    private final Map<Integer, PartitionReplica> replicas = new ConcurrentHashMap<>();
-    private final List<String> halts = new CopyOnWriteArrayList<>();
-    private final Set<Integer> fenced = ConcurrentHashMap.newKeySet();
-    private volatile Optional<UUID> metadataGroup = Optional.empty();
-
-    @AfterEach
-    void stop() throws IOException {
-        for (RaftHost host : hosts.values()) {
-            host.close();
-        }
-        assertThat(halts).isEmpty();
-    }
 
     @Test
     void messagesThatWouldHaltTheReplicaAreRefusedAndLeaveNoTrace() throws Exception {
@@ -306,32 +248,6 @@ class HostilePeersTest {
         }
     }
 
-    private void followLeader() throws IOException {
-        node(VICTIM).addGroup(GROUP, members);
-        assertAccepted(firstAppend(LEADER));
-    }
-
-    private AppendEntriesRequestProto.Builder firstAppend(int from) {
-        return append(from, 0, configuration(0, peers())).clearPreviousLog();
-    }
-
-    private List<RaftPeerProto> peers() {
-        return members.stream()
-                .map(member -> PeerIds.peer(member).getRaftPeerProto())
-                .toList();
-    }
-
-    /** An append that follows the entry at {@code previous} and commits all entries. */
-    private static AppendEntriesRequestProto.Builder append(int from, long previous, LogEntryProto.Builder... entries) {
-        var append = AppendEntriesRequestProto.newBuilder()
-                .setServerRequest(envelope(from))
-                .setLeaderTerm(TERM)
-                .setPreviousLog(TermIndexProto.newBuilder().setTerm(TERM).setIndex(previous))
-                .setLeaderCommit(previous + entries.length);
-        List.of(entries).forEach(append::addEntries);
-        return append;
-    }
-
     private static RequestVoteRequestProto vote(int from, long term) {
         return RequestVoteRequestProto.newBuilder()
                 .setServerRequest(envelope(from))
@@ -349,22 +265,6 @@ class HostilePeersTest {
                                 TermIndexProto.newBuilder().setTerm(TERM).setIndex(99)));
     }
 
-    private static RaftRpcRequestProto.Builder envelope(int from) {
-        return RaftRpcRequestProto.newBuilder()
-                .setRequestorId(PeerIds.of(from).toByteString())
-                .setReplyId(PeerIds.of(VICTIM).toByteString())
-                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(RaftGroupId.valueOf(GROUP)));
-    }
-
-    private static LogEntryProto.Builder entry(long index) {
-        return LogEntryProto.newBuilder().setTerm(TERM).setIndex(index);
-    }
-
-    private static LogEntryProto.Builder configuration(long index, List<RaftPeerProto> voters) {
-        return entry(index)
-                .setConfigurationEntry(RaftConfigurationProto.newBuilder().addAllPeers(voters));
-    }
-
     private static RaftPeerProto peer(String id, String address) {
         return RaftPeerProto.newBuilder()
                 .setId(ByteString.copyFromUtf8(id))
@@ -372,52 +272,10 @@ class HostilePeersTest {
                 .build();
     }
 
-    private static LogEntryProto.Builder command(long index, ByteBuffer command) {
-        return entry(index)
-                .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
-                        .setClientId(ByteString.copyFromUtf8("0123456789abcdef"))
-                        .setCallId(index)
-                        .setLogData(Bytes.share(command)));
-    }
-
-    private static LogEntryProto.Builder with(LogEntryProto.Builder entry, ByteBuffer data) {
-        entry.getStateMachineLogEntryBuilder()
-                .setStateMachineEntry(StateMachineEntryProto.newBuilder().setStateMachineData(Bytes.share(data)));
-        return entry;
-    }
-
-    /** A valid entry with one record at this offset. */
-    private static LogEntryProto.Builder records(long index, long offset) {
-        return with(command(index, appendOf(TERM, offset, batch(offset))), batch(offset));
-    }
-
     private static LogEntryProto.Builder abortWithoutProducer() {
         BatchMeta marker =
                 BatchMeta.of(RecordBatch.of(batch(1))).in(new TransactionPart(1, new TransactionMarker(false, 0, 2)));
         return with(command(2, encode(new AppendBatches(TERM, 1, List.of(marker)))), batch(1));
-    }
-
-    private static ByteBuffer appendOf(long term, long offset, ByteBuffer batch) {
-        return encode(new AppendBatches(term, offset, List.of(BatchMeta.of(RecordBatch.of(batch)))));
-    }
-
-    private static ByteBuffer encode(PartitionLogCommand command) {
-        return PartitionLogCommandCodec.encode(command, Format.NEWEST_LEVEL);
-    }
-
-    private static ByteBuffer batch(long offset) {
-        var builder = new RecordBatchBuilder(CompressionCodec.NONE, 1 << 10);
-        builder.tryAppend(1_000, null, UTF_8.encode("value"), List.of());
-        ByteBuffer batch = builder.build(-1, (short) -1, -1);
-        return batch.put(0, RecordBatch.of(batch).stampedPrefix(offset, (int) TERM), 0, RecordBatch.PREFIX_BYTES);
-    }
-
-    private void assertAccepted(AppendEntriesRequestProto.Builder append) throws IOException {
-        assertAccepted(append, LEADER);
-    }
-
-    private void assertAccepted(AppendEntriesRequestProto.Builder append, int from) throws IOException {
-        assertThat(rpc(from).appendEntries(append.build()).getResult()).isEqualTo(AppendResult.SUCCESS);
     }
 
     private void assertAcceptedFromSuccessor(AppendEntriesRequestProto.Builder append) throws IOException {
@@ -454,69 +312,5 @@ class HostilePeersTest {
 
     private PartitionReplica replica() {
         return Objects.requireNonNull(replicas.get(VICTIM));
-    }
-
-    private RaftMember member(int nodeId) {
-        return nodes.get(nodeId - 1);
-    }
-
-    /** The transport of a node, connected to the victim. */
-    private RaftServerRpc rpc(int nodeId) throws IOException {
-        RaftHost host = node(nodeId);
-        await().until(() ->
-                host.peers().probe(GROUP, member(VICTIM)) != RemoteGroupState.UNREACHABLE || fenced.contains(nodeId));
-        return host.raftServer().getServerRpc();
-    }
-
-    /** Returns a node, which is started if necessary. */
-    private RaftHost node(int nodeId) throws IOException {
-        RaftHost host = hosts.get(nodeId);
-        if (host == null) {
-            var config = HostConfigs.of(
-                    nodeId,
-                    folder.resolve("raft-" + nodeId),
-                    member(nodeId).address(),
-                    NEVER,
-                    (reason, cause) -> halts.add(reason + ": " + cause),
-                    RaftLogPolicy.DEFAULT,
-                    new ThreeNodes());
-            host = RaftHost.start(config, group -> open(nodeId).machine());
-            host.peers().port().addNode(member(VICTIM));
-            hosts.put(nodeId, host);
-        }
-        return host;
-    }
-
-    private PartitionReplica open(int nodeId) {
-        try {
-            var settings = new PartitionReplica.Settings(4 << 20, 4096);
-            replicas.put(
-                    nodeId, PartitionReplica.open(PARTITION, folder.resolve("log-" + nodeId), settings, Runnable::run));
-            return replica();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private final class ThreeNodes implements ClusterNodes {
-        @Override
-        public String clusterId() {
-            return "test";
-        }
-
-        @Override
-        public boolean contains(int nodeId) {
-            return nodeId <= members.size();
-        }
-
-        @Override
-        public Optional<UUID> metadataGroup() {
-            return metadataGroup;
-        }
-
-        @Override
-        public Optional<String> refusal(int nodeId, long generation) {
-            return fenced.contains(nodeId) ? Optional.of("it is fenced") : Optional.empty();
-        }
     }
 }

@@ -11,10 +11,8 @@ import org.apache.ratis.protocol.RaftGroupId;
  * Executes incoming appends and snapshot installations sequentially for each Raft group. Calls that may block run on other threads, so
  * that groups do not delay each other.
  *
- * <p>The order matters because Ratis 3.3.1 checks the term of an append under a lock, but writes to the log outside
- * that lock. If appends of an old and a new leader arrive at the same time over their connections, the old one could be
- * written last and remove the new leader's entries. Snapshot installations likewise write the group's configuration
- * file without a lock.
+ * <p>The order matters because an append is validated against the entries of those before it, and because Ratis 3.3.1
+ * replaces the group's configuration in a snapshot installation without a lock.
  *
  * <p>An append can block. A candidate that receives one waits for its own election to stop, and the election waits for
  * the replies of other nodes. If a connection's reader thread blocked on such an append, it could not read the vote

@@ -3,6 +3,7 @@ package io.raftlog.raft.transport;
 import io.raftlog.common.Futures;
 import io.raftlog.common.ThrottledLog;
 import io.raftlog.raft.GroupActivity;
+import io.raftlog.raft.workaround.AtomicAppend;
 import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.JoiningVoter;
 import io.raftlog.raft.workaround.MatchedCommit;
@@ -239,7 +240,7 @@ final class PeerCalls implements PeerListener.Handshakes {
                     ((AppendValidator) replica.getStateMachine()).validate(append);
                 }
                 CompletableFuture<AppendEntriesReplyProto> reply =
-                        server.appendEntriesAsync(MatchedCommit.limit(append));
+                        AtomicAppend.append(server, replica, MatchedCommit.limit(append));
                 AtomicInteger inFlight = appendsInFlight(replica);
                 inFlight.incrementAndGet();
                 return reply.whenComplete((result, failure) -> inFlight.decrementAndGet());

@@ -153,6 +153,7 @@ final class FakeServer {
     private static DivisionInfo info(long term, boolean candidate, boolean closing) {
         return proxy(DivisionInfo.class, (proxy, method, args) -> switch (method.getName()) {
             case "isFollower" -> !candidate;
+            case "isCandidate" -> candidate;
             case "isListener", "isLeader" -> false;
             case "getLastAppliedIndex" -> RaftLog.INVALID_LOG_INDEX;
             case "getLeaderId" -> candidate ? null : LEADER;
