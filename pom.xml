@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.raftlog</groupId>
   <artifactId>raftlog-parent</artifactId>
-  <version>0.10.0</version>
+  <version>0.11.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>raftlog</name>
   <description>Event streaming on consensus: topics, partitions and consumers; every partition a Raft group.</description>

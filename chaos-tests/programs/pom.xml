@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.raftlog</groupId>
     <artifactId>raftlog-chaos</artifactId>
-    <version>0.10.0</version>
+    <version>0.11.0-SNAPSHOT</version>
   </parent>
   <artifactId>raftlog-programs</artifactId>
   <packaging>pom</packaging>

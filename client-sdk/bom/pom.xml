@@ -6,7 +6,7 @@
        imports it. -->
   <groupId>io.raftlog</groupId>
   <artifactId>raftlog-bom</artifactId>
-  <version>0.10.0</version>
+  <version>0.11.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>raftlog BOM</name>
   <description>The versions of raftlog's artifacts for applications.</description>

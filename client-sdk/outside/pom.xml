@@ -33,7 +33,7 @@
       <dependency>
         <groupId>io.raftlog</groupId>
         <artifactId>raftlog-bom</artifactId>
-        <version>0.10.0</version>
+        <version>0.11.0-SNAPSHOT</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
