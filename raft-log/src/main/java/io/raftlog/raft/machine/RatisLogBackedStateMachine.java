@@ -1,5 +1,6 @@
 package io.raftlog.raft.machine;
 
+import io.raftlog.raft.ratis.Proposal;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.DamagedEntryException;
@@ -39,6 +40,12 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     /** An entry that is still uncommitted this long after its refusal needs this replica. */
     private static final long COMMIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** A quarter of the bytes that a leader may have pending, which leaves room for the largest entry. */
+    private static final int MAX_LEAKED_BYTES = 16 << 20;
+
+    /** Pending proposals are also limited in number, so a small one counts as its share of those bytes. */
+    private static final int MIN_LEAK_BYTES = 16 << 10;
+
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     /**
@@ -57,6 +64,11 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     private volatile long refusedIndex = -1;
 
     private volatile long refusedNanos;
+
+    /** The size of the proposals that were not admitted in {@link #leakedTerm}. Ratis holds the replica's lock for both. */
+    private long leakedBytes;
+
+    private long leakedTerm;
 
     public RatisLogBackedStateMachine(
             LogBackedStateMachine machine,
@@ -77,15 +89,25 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     @Override
     public TransactionContext preAppendTransaction(TransactionContext transaction) throws StateMachineException {
         super.preAppendTransaction(transaction);
-        checkData(transaction);
         // The caller holds the locks of the log and the server, so the term cannot change before the entry is appended.
         long term = group().info().getCurrentTerm();
         var command = Bytes.buffer(
                 Objects.requireNonNull(transaction.getStateMachineLogEntry()).getLogData());
         if (!machine.admits(term, command)) {
-            throw new StateMachineException("not admitted in term " + term, null, false);
+            throw new StateMachineException("not admitted in term " + term, null, hasLeakedTooMuch(term, transaction));
         }
         return transaction;
+    }
+
+    /**
+     * Counts a refused proposal, and returns whether the leader must step down. Ratis 3.3.1 never releases the permit of
+     * such a proposal (RATIS-2722), so the term would in the end accept no proposal at all.
+     */
+    private boolean hasLeakedTooMuch(long term, TransactionContext refused) {
+        int bytes = Math.max(MIN_LEAK_BYTES, refused.getClientRequest().getMessage().size());
+        leakedBytes = (term == leakedTerm ? leakedBytes : 0) + bytes;
+        leakedTerm = term;
+        return leakedBytes > MAX_LEAKED_BYTES;
     }
 
     /** @throws NoSpaceException if the entries' data would use up the disk's reserve */
@@ -112,15 +134,10 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
         }
     }
 
-    private void checkData(TransactionContext transaction) throws StateMachineException {
-        int size = Objects.requireNonNull(transaction.getStateMachineLogEntry())
-                .getStateMachineEntry()
-                .getStateMachineData()
-                .size();
-        if (size > machine.maxDataBytes()) {
-            throw new StateMachineException(
-                    "data of " + size + " bytes; " + machine.maxDataBytes() + " is the limit", null, false);
-        }
+    @Override
+    void checkSize(Proposal proposal) {
+        super.checkSize(proposal);
+        checkSize("data", proposal.data(), machine.maxDataBytes());
     }
 
     @Override

@@ -357,32 +357,34 @@ public class RatisStateMachine extends BaseStateMachine
                 .setLogData(proposal.command())
                 .setStateMachineData(proposal.data().isEmpty() ? null : proposal.data())
                 .build();
-        // An oversized command is not parsed: preAppendTransaction rejects it.
-        if (proposal.command().size() <= machine.maxCommandBytes()) {
-            try {
-                machine.validate(Bytes.buffer(proposal.command()));
-                ProposalRouter.forwarderOf(request.getMessage())
-                        .ifPresent(nodeId -> machine.validateForwarded(Bytes.buffer(proposal.command()), nodeId));
-            } catch (RuntimeException e) {
-                // Drop the cause and truncate the message to save memory. Both may contain the command, and Ratis'
-                // retry cache keeps the exception for seconds.
-                transaction.setException(new ProposalRejectedException(
-                        Ascii.truncate(String.valueOf(e.getMessage()), MAX_REASON_LENGTH, "...")));
-            }
+        try {
+            // Not in preAppendTransaction, where each refusal costs the leader a permit (RATIS-2722).
+            checkSize(proposal);
+            machine.validate(Bytes.buffer(proposal.command()));
+            ProposalRouter.forwarderOf(request.getMessage())
+                    .ifPresent(nodeId -> machine.validateForwarded(Bytes.buffer(proposal.command()), nodeId));
+        } catch (RuntimeException e) {
+            // Drop the cause and truncate the message to save memory. Both may contain the command, and Ratis'
+            // retry cache keeps the exception for seconds.
+            transaction.setException(new ProposalRejectedException(
+                    Ascii.truncate(String.valueOf(e.getMessage()), MAX_REASON_LENGTH, "...")));
         }
         return transaction;
     }
 
-    /** Rejects oversized commands before they enter the log, where writing them would fail on every replica. */
+    /** Rejects an oversized proposal before it is parsed. Writing it would fail on every replica. */
+    void checkSize(Proposal proposal) {
+        checkSize("a command", proposal.command(), machine.maxCommandBytes());
+    }
+
+    static void checkSize(String what, ByteString bytes, int limit) {
+        if (bytes.size() > limit) {
+            throw new IllegalArgumentException(what + " of " + bytes.size() + " bytes; " + limit + " is the limit");
+        }
+    }
+
     @Override
     public TransactionContext preAppendTransaction(TransactionContext transaction) throws StateMachineException {
-        int size = Objects.requireNonNull(transaction.getStateMachineLogEntry())
-                .getLogData()
-                .size();
-        if (size > machine.maxCommandBytes()) {
-            throw new StateMachineException(
-                    "a command of " + size + " bytes; " + machine.maxCommandBytes() + " is the limit", null, false);
-        }
         // A delayed election thread of Ratis may raise the term while this replica leads. The replica was not elected
         // in that term, so it must step down.
         long term = group().info().getCurrentTerm();
