@@ -145,7 +145,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
         StateMachineLogEntryProto ours = entry.getStateMachineLogEntry();
         ByteString data = ours.getStateMachineEntry().getStateMachineData();
         recent.put(entry.getIndex(), data);
-        orHalt(
+        orHaltUnlessClosing(
                 "write of entry " + entry.getIndex(),
                 () -> machine.write(
                         new EntryPosition(entry.getTerm(), entry.getIndex()),
@@ -157,7 +157,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     @Override
     public void writeData(long index) {
         long truncations = recent.truncations();
-        orHalt("flush up to entry " + index, () -> recent.flushed(machine.flush(index), truncations));
+        orHaltUnlessClosing("flush up to entry " + index, () -> recent.flushed(machine.flush(index), truncations));
         if (!group().info().isLeader()) {
             recent.release(index);
         }
@@ -165,7 +165,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
 
     @Override
     public void forceData() {
-        orHalt("flush of entry data", machine::force);
+        orHaltUnlessClosing("flush of entry data", machine::force);
     }
 
     @Override
@@ -205,7 +205,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
         var fromDisk = new CompletableFuture<ByteString>();
         reads.execute(() -> {
             try {
-                orHalt("read of entry " + entry.getIndex(), () -> readFromFiles(entry, fromDisk));
+                orHaltUnlessClosing("read of entry " + entry.getIndex(), () -> readFromFiles(entry, fromDisk));
             } catch (IllegalStateException closing) {
                 fromDisk.completeExceptionally(closing);
             }
@@ -227,7 +227,7 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     public CompletableFuture<Void> truncate(long index) {
         // Truncate the state machine before the cache, so that any flush that starts after the cache's truncation also
         // sees the state machine's truncation.
-        orHalt("truncation from entry " + index, () -> machine.truncate(index));
+        orHaltUnlessClosing("truncation from entry " + index, () -> machine.truncate(index));
         recent.truncate(index);
         return DONE;
     }

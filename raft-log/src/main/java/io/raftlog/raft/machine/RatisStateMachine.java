@@ -201,15 +201,15 @@ public class RatisStateMachine extends BaseStateMachine
     private boolean check(long nowNanos) {
         var again = new AtomicBoolean();
         try {
-            orHalt("release of cached entry data", () -> again.set(releaseCachedData()));
-            orHalt("checkpoint", () -> {
+            orHaltUnlessClosing("release of cached entry data", () -> again.set(releaseCachedData()));
+            orHaltUnlessClosing("checkpoint", () -> {
                 if (Objects.requireNonNull(checkpoints).check(nowNanos)) {
                     again.set(true);
                 }
             });
         } catch (IllegalStateException closing) {
-            // This is reached only while the group is closing, when a failure is harmless. Otherwise orHalt has
-            // already halted the process.
+            // This is reached only while the group is closing, when a failure is harmless. Otherwise the process
+            // has already halted.
         }
         return again.get();
     }
@@ -223,7 +223,7 @@ public class RatisStateMachine extends BaseStateMachine
         if (open == null || entries == null || voteFile == null) {
             return found;
         }
-        orHalt("scrub", () -> {
+        orHaltUnlessClosing("scrub", () -> {
             try {
                 open.scrub().ifPresent(found::add);
                 entries.scrub().ifPresent(found::add);
@@ -261,7 +261,7 @@ public class RatisStateMachine extends BaseStateMachine
     public final void saveVote(Vote vote) {
         savingVote = true;
         try {
-            orHalt("making a vote durable", () -> {
+            orHaltUnlessClosing("making a vote durable", () -> {
                 Objects.requireNonNull(votes).save(vote);
                 mark.voted(Objects.requireNonNull(log).id(), vote());
             });
@@ -300,13 +300,24 @@ public class RatisStateMachine extends BaseStateMachine
         void run() throws IOException;
     }
 
-    /** Runs a callback, and halts the process if it throws, unless the group is closing. */
+    /**
+     * Runs a step of applying an entry, and halts the process if it throws. That holds while the group is closing too:
+     * Ratis 3.3.1 would spin on the apply thread, for which the close waits (RATIS-2731).
+     */
     final void orHalt(String operation, Callback callback) {
+        runOrHalt(operation, callback, () -> closed);
+    }
+
+    /** Like {@link #orHalt}, for work such as a read or a flush, which may legitimately fail while the group is closing. */
+    final void orHaltUnlessClosing(String operation, Callback callback) {
+        runOrHalt(operation, callback, this::isClosing);
+    }
+
+    private void runOrHalt(String operation, Callback callback, BooleanSupplier harmless) {
         try {
             callback.run();
         } catch (Throwable e) {
-            // A read or flush may legitimately fail while the group is closing.
-            if (!isClosing()) {
+            if (!harmless.getAsBoolean()) {
                 failStop.halt(groupUuid(), operation + " failed", e);
             }
             throw new IllegalStateException(operation + " failed", e);
@@ -444,7 +455,7 @@ public class RatisStateMachine extends BaseStateMachine
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
         var result = new CompletableFuture<TermIndex>();
-        orHalt("preparing a seed", () -> result.complete(requestSeed(firstInLog).orElse(null)));
+        orHaltUnlessClosing("preparing a seed", () -> result.complete(requestSeed(firstInLog).orElse(null)));
         return result;
     }
 
@@ -456,7 +467,7 @@ public class RatisStateMachine extends BaseStateMachine
     @Override
     public void pause() {
         getLifeCycle().transition(LifeCycle.State.PAUSING);
-        orHalt("installing a seed", this::installSeed);
+        orHaltUnlessClosing("installing a seed", this::installSeed);
         getLifeCycle().transition(LifeCycle.State.PAUSED);
     }
 
@@ -512,7 +523,7 @@ public class RatisStateMachine extends BaseStateMachine
 
     @Override
     public void notifyNotLeader(Collection<TransactionContext> pendingEntries) throws IOException {
-        orHalt("end of leadership", machine::leaderLost);
+        orHaltUnlessClosing("end of leadership", machine::leaderLost);
         activity.leadershipChanged(group().id());
         ClosingLeader.awaitCurrentEvent(group().division());
     }
@@ -520,12 +531,12 @@ public class RatisStateMachine extends BaseStateMachine
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId newLeader) {
         if (!self.getPeerId().equals(newLeader)) {
-            orHalt("end of leadership", machine::leaderLost);
+            orHaltUnlessClosing("end of leadership", machine::leaderLost);
             activity.leaderElected(group().id(), PeerIds.nodeId(newLeader));
         } else {
             activity.electionWon(group().id(), group().info().getCurrentTerm());
             activity.leaderElected(group().id(), PeerIds.nodeId(newLeader));
-            orHalt("election", this::requireElected);
+            orHaltUnlessClosing("election", this::requireElected);
             // This check comes last because it may throw and abort the leader's start. The step above is needed even
             // then: Ratis appends the term's first entry even when it stops a leader.
             ClosingLeader.requireOpen(group().info());
@@ -564,7 +575,7 @@ public class RatisStateMachine extends BaseStateMachine
         checkpointer.remove(check);
         GroupCheckpoints open = checkpoints;
         if (open != null) {
-            orHalt("last checkpoint", open::close);
+            orHaltUnlessClosing("last checkpoint", open::close);
         }
         closed = true;
         machine.leaderLost();

@@ -1,5 +1,10 @@
 package io.raftlog.raft.watchdog;
 
+import org.apache.ratis.server.RaftServer;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.Arrays;
+import java.lang.reflect.Field;
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -51,6 +56,62 @@ class UnexpectedCloseTest {
                     .anySatisfy(halt -> assertThat(halt).contains("closed a group unexpectedly"))
                     .anySatisfy(halt -> assertThat(halt).contains("found by the watchdog")));
         }
+    }
+
+    /** Ratis would spin on its apply thread, and the close would wait for that thread forever. */
+    @Test
+    void anApplyThatFailsWhileItsGroupClosesHaltsTheProcess() throws Exception {
+        RaftMember alone = LoopbackMembers.alone();
+        var applying = new CompletableFuture<Void>();
+        var release = new CompletableFuture<Void>();
+        try (RaftHost host = start(alone, (position, command) -> {
+            applying.complete(null);
+            release.join();
+            throw new IllegalStateException("a hole");
+        })) {
+            host.addGroup(GROUP, List.of(alone));
+            var division = host.raftServer().getDivision(RaftGroupId.valueOf(GROUP));
+            propose(host, alone);
+            assertThat(applying).succeedsWithin(DEADLINE);
+            var close = new FutureTask<>(() -> {
+                host.close();
+                return GROUP;
+            });
+
+            try {
+                new Thread(close).start();
+                await().until(UnexpectedCloseTest::aCloseWaitsForTheApplyThread);
+                release.complete(null);
+
+                await().untilAsserted(() -> assertThat(halts)
+                        .anySatisfy(halt ->
+                                assertThat(halt).startsWith("apply of entry").contains("a hole")));
+            } finally {
+                release.complete(null);
+                endApplyThread(division);
+            }
+            assertThat(close).succeedsWithin(DEADLINE);
+        }
+    }
+
+    private static boolean aCloseWaitsForTheApplyThread() {
+        return Thread.getAllStackTraces().values().stream()
+                .map(Arrays::toString)
+                .anyMatch(stack -> stack.contains("Thread.join") && stack.contains("stopAndJoin"));
+    }
+
+    /** A halt returns in this test, so the thread has to be told that nothing remains to be applied. */
+    private static void endApplyThread(RaftServer.Division division) throws ReflectiveOperationException {
+        Object updater = ((Supplier<?>) field(field(division, "state"), "stateMachineUpdater")).get();
+        @SuppressWarnings("unchecked")
+        var stopIndex = (AtomicReference<Long>) field(updater, "stopIndex");
+        stopIndex.set(-1L);
+    }
+
+    private static Object field(Object owner, String name) throws ReflectiveOperationException {
+        Field field = owner.getClass().getDeclaredField(name);
+        field.setAccessible(true);
+        return field.get(owner);
     }
 
     @Test
