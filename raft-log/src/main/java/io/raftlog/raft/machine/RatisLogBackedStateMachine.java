@@ -1,6 +1,5 @@
 package io.raftlog.raft.machine;
 
-import io.raftlog.raft.ratis.Proposal;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.DamagedEntryException;
@@ -11,6 +10,7 @@ import io.raftlog.raft.NoSpaceException;
 import io.raftlog.raft.checkpoint.Checkpointer;
 import io.raftlog.raft.gate.DurableMark;
 import io.raftlog.raft.ratis.Bytes;
+import io.raftlog.raft.ratis.Proposal;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -104,7 +104,8 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
      * such a proposal (RATIS-2722), so the term would in the end accept no proposal at all.
      */
     private boolean hasLeakedTooMuch(long term, TransactionContext refused) {
-        int bytes = Math.max(MIN_LEAK_BYTES, refused.getClientRequest().getMessage().size());
+        int bytes =
+                Math.max(MIN_LEAK_BYTES, refused.getClientRequest().getMessage().size());
         leakedBytes = (term == leakedTerm ? leakedBytes : 0) + bytes;
         leakedTerm = term;
         return leakedBytes > MAX_LEAKED_BYTES;

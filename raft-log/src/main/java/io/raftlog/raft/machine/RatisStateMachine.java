@@ -455,7 +455,9 @@ public class RatisStateMachine extends BaseStateMachine
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
         var result = new CompletableFuture<TermIndex>();
-        orHaltUnlessClosing("preparing a seed", () -> result.complete(requestSeed(firstInLog).orElse(null)));
+        orHaltUnlessClosing(
+                "preparing a seed",
+                () -> result.complete(requestSeed(firstInLog).orElse(null)));
         return result;
     }
 

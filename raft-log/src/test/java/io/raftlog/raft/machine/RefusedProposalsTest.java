@@ -1,7 +1,7 @@
 package io.raftlog.raft.machine;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static io.raftlog.raft.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.HostConfigs;
