@@ -11,10 +11,10 @@ import org.apache.ratis.protocol.RaftGroupId;
  * Executes incoming appends and snapshot installations sequentially for each Raft group. Calls that may block run on other threads, so
  * that groups do not delay each other.
  *
- * <p>The order matters because an append is validated against the entries of those before it, and because Ratis 3.3.1
- * replaces the group's configuration in a snapshot installation without a lock.
+ * <p>The order matters because an append is validated against the entries of those before it, and a snapshot
+ * installation against the appends in flight.
  *
- * <p>An append can block. A candidate that receives one waits for its own election to stop, and the election waits for
+ * <p>An append can block. In Ratis, a candidate that receives one waits for its own election to stop, and the election waits for
  * the replies of other nodes. If a connection's reader thread blocked on such an append, it could not read the vote
  * requests behind it. Two nodes with many groups could then block each other's elections forever.
  *

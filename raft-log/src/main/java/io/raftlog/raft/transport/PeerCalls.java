@@ -305,13 +305,19 @@ final class PeerCalls implements PeerListener.Handshakes {
     private InstallSnapshotReplyProto installNow(Handshake caller, InstallSnapshotRequestProto request)
             throws IOException {
         // Repeat the admission check, because the group may have closed itself while the request waited.
-        DivisionInfo replica = admit(caller, request.getServerRequest());
-        InstallSnapshotRequestProto reduced = withoutHarmfulConfiguration(request);
-        RaftMessages.check(reduced, replica.getCurrentTerm());
-        if (reduced.hasLastRaftConfigurationLogEntryProto()) {
-            requireNoConfigurationToApply(server.getDivision(groupOf(request.getServerRequest())));
-        }
-        return server.installSnapshot(reduced);
+        DivisionInfo info = admit(caller, request.getServerRequest());
+        // An invalid request must not make the replica step down.
+        RaftMessages.check(withoutHarmfulConfiguration(request), info.getCurrentTerm());
+        RaftServer.Division replica = server.getDivision(groupOf(request.getServerRequest()));
+        return AtomicAppend.underLock(server, replica, request.getServerRequest(), request.getLeaderTerm(), () -> {
+            // An election may have made the configuration obsolete meanwhile.
+            InstallSnapshotRequestProto reduced = withoutHarmfulConfiguration(request);
+            RaftMessages.check(reduced, info.getCurrentTerm());
+            if (reduced.hasLastRaftConfigurationLogEntryProto()) {
+                requireNoConfigurationToApply(replica);
+            }
+            return server.installSnapshot(reduced);
+        });
     }
 
     /**
@@ -324,9 +330,7 @@ final class PeerCalls implements PeerListener.Handshakes {
         boolean mayCommit = appendsInFlight(replica).get() > 0;
         long applied = replica.getInfo().getLastAppliedIndex();
         if (replica.getRaftConf().getLogEntryIndex() > applied
-                && (mayCommit
-                        || replica.getInfo().isLeader()
-                        || replica.getRaftLog().getLastCommittedIndex() > applied)) {
+                && (mayCommit || replica.getRaftLog().getLastCommittedIndex() > applied)) {
             throw new ServerNotReadyException("the replica has not yet applied its own configuration");
         }
     }

@@ -127,7 +127,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         return !stopped && super.isRunning();
     }
 
-    /** Does not wait for a step in progress. Ratis builds no request in a later term, so that step is like a delayed message. */
+    /** Does not wait for a step in progress. That step sends no request in a later term, so it is like a delayed message. */
     @Override
     public CompletableFuture<LifeCycle.State> stopAsync() {
         synchronized (this) {
@@ -565,11 +565,14 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
      * follower downloads a seed, and its reply shows whether the installation is complete.
      */
     private void notifyInstallSnapshot(long run, TermIndex firstAvailable) {
+        var request = newInstallSnapshotNotificationRequest(firstComparable(firstAvailable));
+        if (request.getLeaderTerm() != term) {
+            return; // Ratis names the replica's current term, in which the follower would take it for the leader.
+        }
         InstallSnapshotReplyProto reply;
         try {
             getFollower().updateLastRpcSendTime(false);
-            reply = getServerRpc()
-                    .installSnapshot(newInstallSnapshotNotificationRequest(firstComparable(firstAvailable)));
+            reply = getServerRpc().installSnapshot(request);
         } catch (IOException e) {
             failed(run, e);
             return;
