@@ -163,6 +163,11 @@ public final class JournaledRaftLog extends RaftLogBase {
                 }
                 results.add(appendEntry(entry));
             }
+            if (!entries.isEmpty()) {
+                // Ratis has dropped all configurations from the first entry on, even if the request only repeats
+                // entries.
+                log.entries(entries.getLast().getIndex() + 1, log.endIndex()).forEach(owner::configure);
+            }
         }
         return results;
     }

@@ -13,7 +13,7 @@ import org.apache.ratis.util.JavaUtils;
  * The calls that a Raft log makes on the Ratis replica that owns it.
  *
  * <p>Defect: {@code RaftLog} is a public interface, but no setting selects an implementation, and these calls are
- * private. Ratis 3.3.1 · Upstream: none found · Test: {@code RaftHostTest}, {@code HostilePeersTest}
+ * private. Ratis 3.3.1 · Upstream: none found · Tests: {@code RaftHostTest}, {@code HostilePeersTest}, {@code RepeatedAppendTest}
  */
 public interface LogOwner {
     /** Called after the flush index has advanced, so that a leader can commit. */
@@ -24,7 +24,7 @@ public interface LogOwner {
 
     /**
      * Makes the replica use an entry's configuration, if it has one. Ratis does so itself before it passes a leader's entries
-     * to the log, but {@link #truncated} then removes those configurations too.
+     * to the log, but {@link #truncated} then removes those configurations too. It also drops those of all later entries, which the log may keep.
      */
     void configure(LogEntryProto entry);
 
