@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs a close operation with a timeout, because closing may hang.
  *
- * <p>Defect: closing a replica waits for its threads without a timeout, so one stuck group would keep the node from stopping. Ratis 3.3.1 · Upstream: none found · Test:
- * {@code BoundedCloseTest}
+ * <p>Defect: closing a replica waits for its threads without a timeout, so one stuck group would keep the node from stopping.
+ * Ratis 3.3.1 · Upstream: RATIS-2733 bounds only the wait for executors · Test: {@code BoundedCloseTest}
  */
 public record BoundedClose(Duration timeout) {
     private static final Logger LOG = LoggerFactory.getLogger(BoundedClose.class);

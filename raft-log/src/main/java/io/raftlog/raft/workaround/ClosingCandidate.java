@@ -8,7 +8,7 @@ import org.apache.ratis.server.RaftServer;
  *
  * <p>Defect: closing does not wait for the election's thread. That thread writes the term and the vote under a lock of
  * its own, not under the replica's.
- * Ratis 3.3.1 · Upstream: caused by RATIS-1995, no fix found · Test: {@code ClosingRaftHostTest}
+ * Ratis 3.3.1 · Upstream: RATIS-2761 mends the lock, but not the close · Test: {@code ClosingRaftHostTest}
  */
 public final class ClosingCandidate {
     private final Object electionLock;

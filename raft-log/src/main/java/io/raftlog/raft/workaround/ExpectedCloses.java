@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * Tracks the groups that are being closed deliberately, so that any other close can be treated as a failure.
  *
  * <p>Defect: Ratis closes a failed group without any notification.
- * Ratis 3.3.1 · Upstream: none found · Test: {@code UnexpectedCloseTest}
+ * Ratis 3.3.1 · Upstream: RATIS-2645 reports each close, but not its cause · Test: {@code UnexpectedCloseTest}
  *
  * <p>Thread-safe.
  */

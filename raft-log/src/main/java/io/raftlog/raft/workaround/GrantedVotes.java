@@ -11,7 +11,7 @@ import org.apache.ratis.server.RaftServer;
  *
  * <p>Defect: an election does not hold its replica's lock, so an outdated election can make the replica leader of a
  * later term without votes.
- * Ratis 3.3.1 · Upstream: related to RATIS-1995, no fix found · Test: {@code OvertakenElectionTest}
+ * Ratis 3.3.1 · Upstream: RATIS-2761 mends the lock, but not the late change of role · Test: {@code OvertakenElectionTest}
  *
  * <p>Thread-safe.
  */
