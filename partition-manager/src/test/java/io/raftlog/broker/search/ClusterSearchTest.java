@@ -31,13 +31,18 @@ class ClusterSearchTest {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("raftlog.search.seconds", 600));
         long first = Long.getLong("raftlog.seed", new Random().nextInt(1_000_000_000));
 
-        assertNoFinding(
+        List<HistoryRun.Result> results = assertNoFinding(
                 seeds.isEmpty()
                         ? LongStream.iterate(first, seed -> System.nanoTime() - end < 0, seed -> seed + 1)
                                 .mapToObj(ClusterSearchTest::history)
                         : Stream.of(seeds.split(",", -1)).map(Long::valueOf).map(ClusterSearchTest::history),
                 Integer.getInteger(
                         "raftlog.search.clusters", 3 * Runtime.getRuntime().availableProcessors()));
+
+        // The generator cannot know which files will exist, so some of its faults miss.
+        System.out.printf(
+                "in %d of them a fault has hit nothing%n",
+                results.stream().filter(result -> !result.misses().isEmpty()).count());
     }
 
     private static History history(long seed) {
@@ -47,7 +52,7 @@ class ClusterSearchTest {
     }
 
     /** Runs several clusters at a time, because each mostly waits for its timers. */
-    static void assertNoFinding(Stream<History> histories, int clusters) throws Exception {
+    static List<HistoryRun.Result> assertNoFinding(Stream<History> histories, int clusters) throws Exception {
         Path folder = Files.createTempDirectory("cluster-search");
         Files.createDirectories(REPORTS);
         var free = new Semaphore(clusters);
@@ -65,9 +70,10 @@ class ClusterSearchTest {
                 "%d histories in %d s%n", runs.size(), TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start));
         FileTree.delete(folder);
 
-        assertThat(runs.stream().map(CompletableFuture::join))
-                .filteredOn(result -> !result.findings().isEmpty())
-                .isEmpty();
+        List<HistoryRun.Result> results =
+                runs.stream().map(CompletableFuture::join).toList();
+        assertThat(results).filteredOn(result -> !result.findings().isEmpty()).isEmpty();
+        return results;
     }
 
     private static HistoryRun.Result run(History history, Path folder) {

@@ -6,7 +6,6 @@ import io.raftlog.protocol.v1.RecoverResponse;
 import io.raftlog.raft.journal.SavedLog;
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,12 +42,18 @@ final class HistoryRun {
     private static final Duration MIN_SETTLING = Duration.ofMillis(1_500);
 
     private static final Duration MAX_SETTLING = Duration.ofSeconds(6);
+    /** A cluster without damage does settle, however slow the machine is. */
+    private static final Duration MAX_INTACT_SETTLING = Duration.ofSeconds(60);
+
     private static final Duration HINT_INTERVAL = Duration.ofSeconds(3);
     /** The operator gives a node an empty volume after this many failures, once the faults have ended. */
     private static final int MAX_FAILURES = 4;
 
-    /** @param trace the steps with their times and outcomes, and the findings between them */
-    record Result(History history, Set<Finding> findings, List<String> trace) {
+    /**
+     * @param misses the faults that have hit nothing
+     * @param trace the steps with their times and outcomes, and the findings between them
+     */
+    record Result(History history, Set<Finding> findings, List<Step> misses, List<String> trace) {
         @Override
         public String toString() {
             return "history " + history.seed() + " " + findings + " " + history.setup() + "\n"
@@ -60,6 +65,7 @@ final class HistoryRun {
     private final Random random;
     private final long startNanos;
     private final Set<Finding> findings = EnumSet.noneOf(Finding.class);
+    private final List<Step> misses = new ArrayList<>();
     private final List<String> trace = new ArrayList<>();
     private final Ledger ledger = new Ledger(this::found);
     private final Machines machines;
@@ -112,7 +118,7 @@ final class HistoryRun {
             }
             run.endFaults(timeout);
         }
-        return new Result(history, run.findings, run.trace);
+        return new Result(history, run.findings, run.misses, run.trace);
     }
 
     private void note(String text) {
@@ -180,13 +186,16 @@ final class HistoryRun {
             case Step.SetBucket bucket -> machines.setBucket(bucket.available());
             case Step.SetNetwork network -> machines.network().set(network.flaky(), network.isolated());
             case Step.DamageRecords damage ->
-                damage(damage.records().keySet(), damage.moment(), nodeId -> damageRecord(nodeId, damage));
+                damage(
+                        damage.records().keySet(),
+                        damage.moment(),
+                        noticingMisses(step, nodeId -> damageRecord(nodeId, damage)));
             case Step.DamageFiles damage -> {
                 // A process cannot notice that it writes to a deleted file, and no cache hides a new length.
                 boolean resizes = damage.harm() == Step.Harm.DELETE || damage.harm() == Step.Harm.TRUNCATE;
                 Step.Moment moment =
                         resizes && damage.moment() != Step.Moment.STOPPED ? Step.Moment.KILLED : damage.moment();
-                damage(damage.nodes(), moment, nodeId -> damageFiles(nodeId, damage, moment));
+                damage(damage.nodes(), moment, noticingMisses(step, nodeId -> damageFiles(nodeId, damage, moment)));
             }
             case Step.Snapshot snapshot -> {
                 for (int nodeId : machines.ids()) {
@@ -195,7 +204,7 @@ final class HistoryRun {
                 }
             }
             case Step.Restore restore -> restore(restore.nodes());
-            case Step.Clone clone -> runClones(clone.nodes());
+            case Step.Clone clone -> runClones(clone);
             case Step.Wipe wipe -> damage(wipe.nodes(), Step.Moment.KILLED, this::wipe);
             case Step.Move move -> detail(operator.move(move.partition(), move.nodes()));
             case Step.SetReplicationFactor change ->
@@ -234,6 +243,7 @@ final class HistoryRun {
 
     private void failDisks(Step.FailDisks fail) throws IOException {
         withDiskFaults.addAll(fail.nodes());
+        int hits = hitsOn(fail.nodes());
         for (int nodeId : fail.nodes()) {
             machines.volume(nodeId).set(fail.fault());
         }
@@ -242,11 +252,33 @@ final class HistoryRun {
         for (int nodeId : fail.nodes()) {
             machines.volume(nodeId).set(Volume.Fault.NONE);
         }
+        if (hitsOn(fail.nodes()) == hits) {
+            missed(fail, "no write has failed");
+        }
         detailUnless(inFlight.getAsBoolean(), "the write in flight is not acknowledged");
     }
 
     private interface Fault {
         void strike(int nodeId) throws IOException;
+    }
+
+    private Fault noticingMisses(Step step, Fault fault) {
+        return nodeId -> {
+            int hits = hitsOn(Set.of(nodeId));
+            fault.strike(nodeId);
+            if (hitsOn(Set.of(nodeId)) == hits) {
+                missed(step, "no file of node " + nodeId + " has changed");
+            }
+        };
+    }
+
+    private int hitsOn(Set<Integer> nodes) {
+        return nodes.stream().map(machines::volume).mapToInt(Volume::hits).sum();
+    }
+
+    private void missed(Step step, String reason) {
+        misses.add(step);
+        detail("the fault has hit nothing: " + reason);
     }
 
     private void damage(Set<Integer> nodes, Step.Moment moment, Fault fault) throws IOException {
@@ -344,7 +376,7 @@ final class HistoryRun {
                         return content;
                     });
                 case TRUNCATE -> volume.damage(file, false, content -> Arrays.copyOf(content, at));
-                case DELETE -> Files.delete(volume.root().resolve(file));
+                case DELETE -> volume.lose(file);
             }
         } catch (NoSuchFileException e) {
             detail("the node has just removed that file");
@@ -386,15 +418,15 @@ final class HistoryRun {
         ledger.mayTruncateLastBatches();
     }
 
-    private void runClones(Set<Integer> nodes) throws IOException {
+    private void runClones(Step.Clone step) throws IOException {
         if (!machines.running().keySet().containsAll(machines.ids())
                 || !machines.network().isSound()
-                || !machines.await(MAX_SETTLING, operator::isSettled)) {
-            detail("skipped: while the original is away, a clone is its legitimate successor");
+                || !machines.await(harmed.isEmpty() ? MAX_INTACT_SETTLING : MAX_SETTLING, operator::isSettled)) {
+            missed(step, "while the original is away, a clone is its legitimate successor");
             return;
         }
         List<NodeProcess> clones = new ArrayList<>();
-        for (int nodeId : nodes) {
+        for (int nodeId : step.nodes()) {
             clones.add(machines.startClone(nodeId, machines.volume(nodeId).read(Volume.View.DURABLE)));
         }
         machines.pass(DRILL);

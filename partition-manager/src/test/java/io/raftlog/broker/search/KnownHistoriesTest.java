@@ -1,5 +1,7 @@
 package io.raftlog.broker.search;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.raftlog.tier.Slow;
 import java.util.Map;
 import java.util.Set;
@@ -8,7 +10,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import net.jqwik.api.Example;
 
-/** Histories that have lost records or shown wrong ones, and two that the search generates. */
+/** Histories that have lost records or shown wrong ones, and two that combine several faults. */
 @Slow("runs clusters with faults")
 class KnownHistoriesTest {
     private static final long DAILY = 86_400_000;
@@ -126,6 +128,37 @@ class KnownHistoriesTest {
             new Step.DamageFiles(Set.of(1), Step.FileKind.JOURNAL, true, Step.Harm.FLIP_BIT, Step.Moment.KILLED),
             new Step.Stop(Set.of(1), Step.Ending.POWER_CUT, true));
 
+    private static final History FAILING_DISKS_AND_POWER_CUT = new History(
+            28,
+            new History.Setup(4, 1_000, 30_000),
+            new Step.Write(0, 4, 3_000),
+            new Step.Transact(0, true),
+            new Step.Transact(0, false),
+            new Step.FailDisks(THREE, Volume.Fault.FAILING_WRITEBACK),
+            new Step.Transact(1, false),
+            new Step.Transact(History.COMPACTED, false),
+            new Step.FailDisks(new TreeSet<>(Set.of(3, 4)), Volume.Fault.FAILING_WRITEBACK),
+            new Step.Write(0, 4, 20),
+            new Step.Write(0, 4, 20),
+            new Step.FailDisks(new TreeSet<>(Set.of(1, 3, 4)), Volume.Fault.FULL),
+            new Step.Stop(new TreeSet<>(Set.of(1, 2, 3, 4)), Step.Ending.POWER_CUT, true));
+
+    private static final History DAMAGE_ON_A_SINGLE_NODE = new History(
+            35,
+            new History.Setup(1, 1_000, 30_000),
+            new Step.Write(1, 4, 3_000),
+            new Step.Transact(1, true),
+            new Step.Transact(1, false),
+            new Step.Write(1, 4, 3_000),
+            new Step.DropCaches(),
+            new Step.DamageFiles(Set.of(1), Step.FileKind.METADATA, false, Step.Harm.FLIP_BIT, Step.Moment.KILLED),
+            new Step.Write(History.COMPACTED, 4, 3_000),
+            new Step.DamageFiles(Set.of(1), Step.FileKind.JOURNAL, true, Step.Harm.FLIP_BIT, Step.Moment.RUNNING),
+            new Step.Transact(1, false),
+            new Step.Write(1, 4, 3_000),
+            new Step.DamageFiles(Set.of(1), Step.FileKind.TOP_LEVEL, true, Step.Harm.TRUNCATE, Step.Moment.STOPPED),
+            new Step.Stop(Set.of(1), Step.Ending.POWER_CUT, true));
+
     /** Only the journal has the records behind the damaged one. The seed decides where the bit is. */
     private static History powerCutWithDamagedJournal(long seed) {
         return new History(
@@ -151,8 +184,8 @@ class KnownHistoriesTest {
     }
 
     @Example
-    void noneBreaksALaw() throws Exception {
-        ClusterSearchTest.assertNoFinding(
+    void everyFaultHitsAndNoHistoryBreaksALaw() throws Exception {
+        var results = ClusterSearchTest.assertNoFinding(
                 Stream.of(
                         FAILED_WRITEBACK_ON_ALL_NODES,
                         OTHER_DAMAGE_ON_EACH_REPLICA,
@@ -169,8 +202,13 @@ class KnownHistoriesTest {
                         powerCutWithDamagedJournal(-17),
                         TWO_VOTERS_WITHOUT_METADATA,
                         DAMAGED_CHECKPOINT_AND_LAST_BATCH,
-                        Histories.of(28),
-                        Histories.of(35)),
+                        FAILING_DISKS_AND_POWER_CUT,
+                        DAMAGE_ON_A_SINGLE_NODE),
                 5);
+
+        assertThat(results)
+                .as("histories with a fault that has hit nothing")
+                .filteredOn(result -> !result.misses().isEmpty())
+                .isEmpty();
     }
 }

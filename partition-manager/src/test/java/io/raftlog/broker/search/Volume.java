@@ -59,6 +59,7 @@ final class Volume implements Closeable {
     private final Path folder;
     private final Map<Object, Inode> inodes = new HashMap<>();
     private int crashes;
+    private int hits;
     private Fault fault = Fault.NONE;
 
     Volume(Path folder, Object lock) throws IOException {
@@ -133,6 +134,7 @@ final class Volume implements Closeable {
             inode.writeBack();
             byte[] before = inode.content(View.DURABLE);
             byte[] after = change.apply(before.clone());
+            hits += Arrays.equals(before, after) ? 0 : 1;
             if (!cached) {
                 inode.replace(after);
                 return;
@@ -142,6 +144,21 @@ final class Volume implements Closeable {
                     inode.device.put(page, pageOf(after, page));
                 }
             }
+        }
+    }
+
+    /** Deletes a file behind the node's back. */
+    void lose(Path file) throws IOException {
+        synchronized (lock) {
+            Files.delete(root().resolve(file));
+            hits++;
+        }
+    }
+
+    /** Grows whenever a fault changes a file or fails a write. */
+    int hits() {
+        synchronized (lock) {
+            return hits;
         }
     }
 
@@ -246,6 +263,7 @@ final class Volume implements Closeable {
         void writeBack() throws IOException {
             if (fault == Fault.FAILING_WRITEBACK) {
                 unreportedError |= !dirty.isEmpty();
+                hits += dirty.size();
             } else {
                 device.keySet().removeAll(dirty);
             }
@@ -314,6 +332,7 @@ final class Volume implements Closeable {
 
         void requireSpace() throws IOException {
             if (fault == Fault.FULL) {
+                hits++;
                 throw new IOException("No space left on device");
             }
         }
