@@ -49,12 +49,8 @@
 
     <ratis.version>3.3.1</ratis.version>
     <grpc.version>1.86.0</grpc.version>
-    <!-- Pinned, because some newer generators publish a POM but no linux-x86_64 binary. -->
-    <grpc.generator.version>1.83.1</grpc.generator.version>
     <netty.version>4.2.22.Final</netty.version>
-    <!-- 4.37 rejects an overlong varint that 0.9.0 accepts in a command, so the replicas of a rolling upgrade could diverge.
-         PartitionReplayTest shows it. -->
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <kafka.version>4.3.2</kafka.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <aws.version>2.61.10</aws.version>
