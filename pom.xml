@@ -57,6 +57,7 @@
     <!-- The latest version for which the jar with all dependencies resolves. -->
     <s3proxy.version>4.1.0</s3proxy.version>
     <jose4j.version>0.9.7</jose4j.version>
+    <guava.version>33.8.0-jre</guava.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <micrometer.version>1.18.1</micrometer.version>
@@ -296,6 +297,12 @@
         <version>4.0.2</version>
       </dependency>
       <dependency>
+        <!-- Also in the shaded SDK, where gRPC would bring the flavour for Android. -->
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
         <version>1.9</version>
@@ -500,13 +507,6 @@
         <groupId>org.seleniumhq.selenium</groupId>
         <artifactId>selenium-chrome-driver</artifactId>
         <version>${selenium.version}</version>
-        <exclusions>
-          <!-- The tests must run with the Guava that the distribution has. -->
-          <exclusion>
-            <groupId>com.google.guava</groupId>
-            <artifactId>guava</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>

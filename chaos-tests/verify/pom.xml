@@ -21,6 +21,10 @@
       <artifactId>raftlog-cli</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.google.guava</groupId>
+      <artifactId>guava</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.raftlog</groupId>
       <artifactId>raftlog-protocol</artifactId>
       <type>test-jar</type>
