@@ -290,11 +290,11 @@
         <artifactId>jose4j</artifactId>
         <version>${jose4j.version}</version>
       </dependency>
-      <!-- The version that Kafka's coordinator uses. -->
+      <!-- Kafka's coordinator uses it too. -->
       <dependency>
         <groupId>org.pcollections</groupId>
         <artifactId>pcollections</artifactId>
-        <version>4.0.2</version>
+        <version>6.0.0</version>
       </dependency>
       <dependency>
         <!-- Also in the shaded SDK, where gRPC would bring the flavour for Android. -->

@@ -22,9 +22,9 @@
   <properties>
     <!-- docs/reference/kafka.md names these versions. -->
     <debezium.version>3.8.0.Final</debezium.version>
-    <!-- The latest connector for Kafka is built for Flink 2.2. -->
-    <flink.version>2.2.1</flink.version>
-    <flink.kafka.version>5.0.0-2.2</flink.kafka.version>
+    <!-- The latest connector for Kafka is built for Flink 2.3, and flink-connector-base does not resolve in 2.3.1. -->
+    <flink.version>2.3.0</flink.version>
+    <flink.kafka.version>5.1.0-2.3</flink.kafka.version>
     <spark.version>4.3.0</spark.version>
     <spring.kafka.version>4.2.1</spring.kafka.version>
     <maven.install.skip>true</maven.install.skip>

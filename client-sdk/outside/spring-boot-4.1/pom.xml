@@ -19,7 +19,7 @@
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>4.1.0</version>
+        <version>4.1.4</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
