@@ -62,7 +62,9 @@
     <logback.version>1.6.10</logback.version>
     <micrometer.version>1.18.1</micrometer.version>
     <opentelemetry.version>1.69.1</opentelemetry.version>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
+    <!-- Only Avro and Kafka use Jackson 2. Its annotations serve both versions. -->
+    <jackson2.version>2.23.1</jackson2.version>
     <picocli.version>4.7.7</picocli.version>
     <jte.version>3.2.5</jte.version>
     <!-- The console's Exchange class has this version in a path. -->
@@ -137,9 +139,16 @@
         <scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson</groupId>
+        <groupId>tools.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson2.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -507,6 +516,11 @@
         <groupId>org.seleniumhq.selenium</groupId>
         <artifactId>selenium-chrome-driver</artifactId>
         <version>${selenium.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.yaml</groupId>
+        <artifactId>snakeyaml</artifactId>
+        <version>2.7</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>

@@ -29,9 +29,9 @@
       <artifactId>raftlog-client</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
+      <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <version>2.23.1</version>
+      <version>3.3.1</version>
     </dependency>
     <dependency>
       <!-- The client logs through SLF4J. -->

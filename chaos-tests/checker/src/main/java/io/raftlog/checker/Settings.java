@@ -1,9 +1,5 @@
 package io.raftlog.checker;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.math.BigDecimal;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,6 +10,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The settings of the checker. All times are in the unit of the history.
@@ -113,15 +112,13 @@ public record Settings(
     private static JsonNode readObject(String json) {
         JsonNode fields;
         try {
-            fields = new ObjectMapper()
-                    .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                    .readTree(json);
-        } catch (JsonProcessingException e) {
+            fields = JsonMapper.shared().readTree(json);
+        } catch (JacksonException e) {
             throw new IllegalArgumentException("the settings are not valid JSON: " + e.getOriginalMessage(), e);
         }
         require(fields.isObject(), "the settings must be a JSON object");
-        fields.fieldNames()
-                .forEachRemaining(name -> require(
+        fields.propertyNames()
+                .forEach(name -> require(
                         NAMES.contains(name),
                         "there is no setting \"" + name + "\"; there are " + String.join(", ", NAMES)));
         return fields;
@@ -146,8 +143,8 @@ public record Settings(
     }
 
     private static String string(String name, JsonNode value) {
-        require(value.isTextual(), name + " must be a string");
-        return value.textValue();
+        require(value.isString(), name + " must be a string");
+        return value.stringValue();
     }
 
     private static TimeUnit unit(String name, JsonNode value) {

@@ -1,9 +1,5 @@
 package io.raftlog.history;
 
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,6 +9,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.TokenStreamLocation;
 
 /**
  * Reads one event from JSON, either in the recorded form (an object) or in the short form (an array).
@@ -35,14 +34,14 @@ final class EventReader {
     }
 
     /** Reads an event. The parser must be positioned at its first token. */
-    Event read() throws IOException {
+    Event read() {
         Event event = in.currentToken() == JsonToken.START_OBJECT ? readRecorded() : readShort();
         nextIndex = event.index() + 1;
         return event;
     }
 
     /** Reads the short form {@code [t,p,type,f,value,extra?]}. The current token must be its opening bracket. */
-    Event readShort() throws IOException {
+    Event readShort() {
         expect(JsonToken.START_ARRAY, "an event, as [t,p,type,f,value] or {\"i\":…,\"t\":…,…}");
         in.nextToken();
         return readShortRest();
@@ -52,7 +51,7 @@ final class EventReader {
      * Reads the rest of an event in the short form. The parser must be positioned at the time, after the opening
      * bracket.
      */
-    Event readShortRest() throws IOException {
+    Event readShortRest() {
         long time = integer("t");
         in.nextToken();
         long process = integer("p");
@@ -74,7 +73,7 @@ final class EventReader {
         return new Event(index, time, process, type, function, payload, details);
     }
 
-    private Event readRecorded() throws IOException {
+    private Event readRecorded() {
         Long index = null;
         Long time = null;
         Long process = null;
@@ -83,7 +82,7 @@ final class EventReader {
         EventPayload payload = EventPayload.NOTHING;
         Details details = Details.NONE;
         while (in.nextToken() != JsonToken.END_OBJECT) {
-            expect(JsonToken.FIELD_NAME, "a field");
+            expect(JsonToken.PROPERTY_NAME, "a field");
             String field = in.currentName();
             in.nextToken();
             switch (field) {
@@ -114,20 +113,20 @@ final class EventReader {
         return field;
     }
 
-    private EventType type() throws IOException {
+    private EventType type() {
         expect(JsonToken.VALUE_STRING, "a type: invoke, ok, fail, info or nemesis");
-        String label = in.getText();
+        String label = in.getString();
         return EventType.ofLabel(label)
                 .orElseThrow(() -> bad(
                         "unknown type \"" + abbreviate(label) + "\"; there are invoke, ok, fail, info and nemesis"));
     }
 
-    private String function() throws IOException {
+    private String function() {
         expect(JsonToken.VALUE_STRING, "f, as \"send\"");
-        return names.intern(in.getText());
+        return names.intern(in.getString());
     }
 
-    private Details details() throws IOException {
+    private Details details() {
         if (in.currentToken() == JsonToken.VALUE_NULL) {
             return Details.NONE;
         }
@@ -139,7 +138,7 @@ final class EventReader {
         return fields.isEmpty() ? Details.NONE : new Details(fields);
     }
 
-    private long integer(String name) throws IOException {
+    private long integer(String name) {
         expect(JsonToken.VALUE_NUMBER_INT, name + ", an integer");
         if (in.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
             throw bad(name + " is beyond 64 bits");
@@ -148,7 +147,7 @@ final class EventReader {
     }
 
     /** Reads a payload. The parser must be positioned at its first token. */
-    private EventPayload payload(EventType type, String function) throws IOException {
+    private EventPayload payload(EventType type, String function) {
         if (in.currentToken() == JsonToken.VALUE_NULL) {
             return EventPayload.NOTHING;
         }
@@ -164,14 +163,14 @@ final class EventReader {
         };
     }
 
-    private List<MicroOp> steps() throws IOException {
+    private List<MicroOp> steps() {
         expect(JsonToken.START_ARRAY, "a list of micro-operations, as [[\"s\",key,value],[\"p\"]]");
         var steps = new ArrayList<MicroOp>(1);
         while (in.nextToken() != JsonToken.END_ARRAY) {
             expect(JsonToken.START_ARRAY, "a micro-operation, as [\"s\",key,value] or [\"p\"]");
             in.nextToken();
             expect(JsonToken.VALUE_STRING, "\"s\" or \"p\"");
-            String kind = in.getText();
+            String kind = in.getString();
             switch (kind) {
                 case "s" -> steps.add(write());
                 case "p" -> steps.add(poll());
@@ -182,10 +181,10 @@ final class EventReader {
         return steps;
     }
 
-    private MicroOp write() throws IOException {
+    private MicroOp write() {
         in.nextToken();
         expect(JsonToken.VALUE_STRING, "the key of a send");
-        String key = key(in.getText());
+        String key = key(in.getString());
         MicroOp write;
         if (in.nextToken() == JsonToken.START_ARRAY) {
             in.nextToken();
@@ -206,7 +205,7 @@ final class EventReader {
         return write;
     }
 
-    private MicroOp poll() throws IOException {
+    private MicroOp poll() {
         if (in.nextToken() == JsonToken.END_ARRAY) {
             return new MicroOp.Poll();
         }
@@ -225,7 +224,7 @@ final class EventReader {
         return new MicroOp.Polled(reads);
     }
 
-    private List<Read> reads() throws IOException {
+    private List<Read> reads() {
         if (in.currentToken() == JsonToken.VALUE_NULL) {
             return List.of();
         }
@@ -243,7 +242,7 @@ final class EventReader {
         return List.copyOf(reads);
     }
 
-    private Map<String, OptionalLong> offsets() throws IOException {
+    private Map<String, OptionalLong> offsets() {
         var offsets = new LinkedHashMap<String, OptionalLong>();
         if (in.currentToken() == JsonToken.START_ARRAY) {
             // The array form is used by requests, which list only the partition keys, without offsets.
@@ -264,7 +263,7 @@ final class EventReader {
         return offsets;
     }
 
-    private List<String> keys() throws IOException {
+    private List<String> keys() {
         if (in.currentToken() == JsonToken.START_OBJECT) {
             // If the payload is a JSON object, it maps each key to a start offset. Only the keys are used.
             return List.copyOf(offsets().keySet());
@@ -273,18 +272,18 @@ final class EventReader {
         var list = new ArrayList<String>();
         while (in.nextToken() != JsonToken.END_ARRAY) {
             expect(JsonToken.VALUE_STRING, "a key, as \"orders/0\"");
-            list.add(key(in.getText()));
+            list.add(key(in.getString()));
         }
         return List.copyOf(list);
     }
 
-    private Map<String, Optional<String>> topics() throws IOException {
+    private Map<String, Optional<String>> topics() {
         return switch (in.currentToken()) {
-            case VALUE_STRING -> Map.of(in.getText(), Optional.empty());
+            case VALUE_STRING -> Map.of(in.getString(), Optional.empty());
             case START_ARRAY -> {
                 in.nextToken();
                 expect(JsonToken.VALUE_STRING, "the name of a topic");
-                String name = in.getText();
+                String name = in.getString();
                 Optional<String> id = in.nextToken() == JsonToken.END_ARRAY ? Optional.empty() : id();
                 if (in.currentToken() != JsonToken.END_ARRAY) {
                     in.nextToken();
@@ -305,21 +304,21 @@ final class EventReader {
         };
     }
 
-    private Optional<String> id() throws IOException {
+    private Optional<String> id() {
         return switch (in.currentToken()) {
             case VALUE_NULL -> Optional.empty();
-            case VALUE_STRING, VALUE_NUMBER_INT -> Optional.of(in.getText());
+            case VALUE_STRING, VALUE_NUMBER_INT -> Optional.of(in.getString());
             default -> throw bad("expected a topic id (a string, an integer or null)");
         };
     }
 
-    private Value value() throws IOException {
+    private Value value() {
         return values.intern(parsedValue());
     }
 
-    private Value parsedValue() throws IOException {
+    private Value parsedValue() {
         return switch (in.currentToken()) {
-            case VALUE_STRING -> Value.of(in.getText());
+            case VALUE_STRING -> Value.of(in.getString());
             case VALUE_NUMBER_INT ->
                 in.getNumberType() == JsonParser.NumberType.BIG_INTEGER
                         ? Value.of(in.getDecimalValue())
@@ -329,7 +328,7 @@ final class EventReader {
         };
     }
 
-    private long offset() throws IOException {
+    private long offset() {
         return integer("an offset");
     }
 
@@ -348,7 +347,7 @@ final class EventReader {
     }
 
     static BadHistoryException bad(JsonParser in, String message) {
-        JsonLocation at = in.currentTokenLocation();
+        TokenStreamLocation at = in.currentTokenLocation();
         return new BadHistoryException(at.getLineNr(), at.getColumnNr(), message);
     }
 

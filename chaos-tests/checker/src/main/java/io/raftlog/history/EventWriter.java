@@ -1,15 +1,13 @@
 package io.raftlog.history;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.IOException;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Formats events as text.
@@ -17,8 +15,6 @@ import java.util.OptionalLong;
  * <p>Thread-safe.
  */
 public final class EventWriter {
-    private static final JsonFactory JSON = new ObjectMapper().getFactory();
-
     private EventWriter() {}
 
     /** Formats an event in the recorded form (a JSON object), without a trailing newline. */
@@ -41,16 +37,16 @@ public final class EventWriter {
     static String fields(long process, EventType type, String function, EventPayload payload, Details details) {
         return toJson(out -> {
             out.writeStartObject();
-            out.writeNumberField("p", process);
-            out.writeStringField("type", type.label());
-            out.writeStringField("f", function);
+            out.writeNumberProperty("p", process);
+            out.writeStringProperty("type", type.label());
+            out.writeStringProperty("f", function);
             if (!(payload instanceof EventPayload.Nothing)) {
-                out.writeFieldName("v");
+                out.writeName("v");
                 write(out, payload);
             }
             if (!details.isEmpty()) {
-                out.writeFieldName("x");
-                out.writeObject(details.fields());
+                out.writeName("x");
+                out.writePOJO(details.fields());
             }
             out.writeEndObject();
         });
@@ -66,27 +62,21 @@ public final class EventWriter {
             out.writeString(event.function());
             write(out, event.payload());
             if (!event.details().isEmpty()) {
-                out.writeObject(event.details().fields());
+                out.writePOJO(event.details().fields());
             }
             out.writeEndArray();
         });
     }
 
-    private interface Content {
-        void writeTo(JsonGenerator out) throws IOException;
-    }
-
-    private static String toJson(Content content) {
+    private static String toJson(Consumer<JsonGenerator> content) {
         StringWriter text = new StringWriter();
-        try (JsonGenerator out = JSON.createGenerator(text)) {
-            content.writeTo(out);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+        try (JsonGenerator out = JsonMapper.shared().createGenerator(text)) {
+            content.accept(out);
         }
         return text.toString();
     }
 
-    private static void write(JsonGenerator out, EventPayload payload) throws IOException {
+    private static void write(JsonGenerator out, EventPayload payload) {
         switch (payload) {
             case EventPayload.Steps steps -> {
                 out.writeStartArray();
@@ -98,7 +88,7 @@ public final class EventWriter {
             case EventPayload.Offsets offsets -> {
                 out.writeStartObject();
                 for (Map.Entry<String, OptionalLong> offset : offsets.offsets().entrySet()) {
-                    out.writeFieldName(offset.getKey());
+                    out.writeName(offset.getKey());
                     if (offset.getValue().isPresent()) {
                         out.writeNumber(offset.getValue().getAsLong());
                     } else {
@@ -107,20 +97,20 @@ public final class EventWriter {
                 }
                 out.writeEndObject();
             }
-            case EventPayload.Keys keys -> out.writeObject(keys.keys());
+            case EventPayload.Keys keys -> out.writePOJO(keys.keys());
             case EventPayload.Topics topics -> {
                 out.writeStartObject();
                 for (Map.Entry<String, Optional<String>> topic : topics.ids().entrySet()) {
-                    out.writeStringField(topic.getKey(), topic.getValue().orElse(null));
+                    out.writeStringProperty(topic.getKey(), topic.getValue().orElse(null));
                 }
                 out.writeEndObject();
             }
-            case EventPayload.Other other -> out.writeObject(other.json());
+            case EventPayload.Other other -> out.writePOJO(other.json());
             default -> out.writeNull();
         }
     }
 
-    private static void write(JsonGenerator out, MicroOp step) throws IOException {
+    private static void write(JsonGenerator out, MicroOp step) {
         out.writeStartArray();
         switch (step) {
             case MicroOp.Send send -> {
@@ -145,10 +135,10 @@ public final class EventWriter {
         out.writeEndArray();
     }
 
-    private static void write(JsonGenerator out, Map<String, List<Read>> reads) throws IOException {
+    private static void write(JsonGenerator out, Map<String, List<Read>> reads) {
         out.writeStartObject();
         for (Map.Entry<String, List<Read>> partition : reads.entrySet()) {
-            out.writeArrayFieldStart(partition.getKey());
+            out.writeArrayPropertyStart(partition.getKey());
             for (Read read : partition.getValue()) {
                 out.writeStartArray();
                 out.writeNumber(read.offset());
@@ -160,7 +150,7 @@ public final class EventWriter {
         out.writeEndObject();
     }
 
-    private static void write(JsonGenerator out, Value value) throws IOException {
+    private static void write(JsonGenerator out, Value value) {
         switch (value) {
             case Value.Whole whole -> out.writeNumber(whole.number());
             case Value.Fraction fraction -> out.writeNumber(fraction.number());

@@ -1,16 +1,18 @@
 package io.raftlog.history;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Reads a history in either form: one event per line, or one array of events. Takes memory in proportion to its input.
@@ -19,8 +21,6 @@ import java.nio.file.Path;
  */
 public final class HistoryReader {
     private static final JsonFactory JSON = JsonFactory.builder()
-            // Field names come from untrusted input, so keep them out of the JVM's string pool.
-            .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
             // A history is always UTF-8. Jackson's charset detection mistakes some inputs for UTF-32, and then reports
             // errors without a position.
             .disable(JsonFactory.Feature.CHARSET_DETECTION)
@@ -40,19 +40,21 @@ public final class HistoryReader {
 
     /** @throws BadHistoryException at the first error */
     public static History read(InputStream in) throws IOException {
-        try (JsonParser json = JSON.createParser(in)) {
+        try (JsonParser json = JSON.createParser(ObjectReadContext.empty(), in)) {
             try {
                 return read(json);
-            } catch (JsonProcessingException e) {
+            } catch (JacksonIOException e) {
+                throw e.getCause();
+            } catch (JacksonException e) {
                 // Some of Jackson's exceptions have no location. Use the parser's current location for them.
                 boolean hasLocation = e.getLocation() != null && e.getLocation().getLineNr() > 0;
-                JsonLocation at = hasLocation ? e.getLocation() : json.currentLocation();
+                TokenStreamLocation at = hasLocation ? e.getLocation() : json.currentLocation();
                 throw new BadHistoryException(at.getLineNr(), at.getColumnNr(), e.getOriginalMessage());
             }
         }
     }
 
-    private static History read(JsonParser json) throws IOException {
+    private static History read(JsonParser json) {
         History.Builder history = new History.Builder();
         EventReader events = new EventReader(json);
         if (json.nextToken() == JsonToken.START_ARRAY) {
@@ -71,7 +73,7 @@ public final class HistoryReader {
         return history.build();
     }
 
-    private static void readArray(JsonParser json, EventReader events, History.Builder history) throws IOException {
+    private static void readArray(JsonParser json, EventReader events, History.Builder history) {
         while (json.currentToken() != JsonToken.END_ARRAY) {
             add(json, events.read(), history);
             json.nextToken();

@@ -1,10 +1,5 @@
 package io.raftlog.history;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
-import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.ArrayList;
@@ -12,11 +7,18 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Represents JSON as plain maps, lists, strings, numbers and booleans. Integers become longs if they fit. */
 final class PlainJson {
-    private static final ObjectReader UNTYPED =
-            new ObjectMapper().readerFor(Object.class).with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
+    /** Reads one value in the middle of a history, so more tokens follow. */
+    private static final ObjectReader UNTYPED = JsonMapper.shared()
+            .readerFor(Object.class)
+            .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+            .without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
     private PlainJson() {}
 
@@ -47,7 +49,7 @@ final class PlainJson {
     }
 
     /** Reads the value that begins at the current token, which must not be {@code null}. */
-    static Object read(JsonParser in) throws IOException {
+    static Object read(JsonParser in) {
         try {
             return copy(UNTYPED.readValue(in));
         } catch (ArithmeticException | NumberFormatException e) {

@@ -1,7 +1,5 @@
 package io.raftlog.checker;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftlog.history.Histories;
 import io.raftlog.history.History;
 import java.io.IOException;
@@ -11,6 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** A history, and exactly the anomalies that the checker must find in it. */
 record Fixture(String name, Set<String> expected, Settings settings, History history) {
@@ -30,18 +30,14 @@ record Fixture(String name, Set<String> expected, Settings settings, History his
     }
 
     private static Fixture parse(String line) {
-        try {
-            JsonNode fixture = JSON.readTree(line);
-            Set<String> expected = new TreeSet<>();
-            fixture.get("expect").forEach(name -> expected.add(name.asText()));
-            return new Fixture(
-                    fixture.get("name").asText(),
-                    expected,
-                    Settings.parse(fixture.get("cfg").toString()),
-                    Histories.read(fixture.get("h").toString()));
-        } catch (IOException e) {
-            throw new UncheckedIOException(line, e);
-        }
+        JsonNode fixture = JSON.readTree(line);
+        Set<String> expected = new TreeSet<>();
+        fixture.get("expect").forEach(name -> expected.add(name.asString()));
+        return new Fixture(
+                fixture.get("name").asString(),
+                expected,
+                Settings.parse(fixture.get("cfg").toString()),
+                Histories.read(fixture.get("h").toString()));
     }
 
     /** The labels of the anomalies in a verdict. */

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.PipedInputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -164,6 +166,11 @@ class HistoryReaderTest {
         assertThatThrownBy(() -> Histories.read("[0,1,\"" + "x".repeat(2_000_000) + "\""))
                 .isInstanceOf(BadHistoryException.class)
                 .hasMessageContaining("String value length");
+    }
+
+    @Test
+    void aFailureToReadIsNotBlamedOnTheHistory() {
+        assertThatThrownBy(() -> HistoryReader.read(new PipedInputStream())).isInstanceOf(IOException.class);
     }
 
     @Test

@@ -132,6 +132,16 @@ class ArchitectureRules {
                 .check(PRODUCTION);
     }
 
+    /** Jackson 2 is on the class path only for Avro and Kafka. Jackson 3 has kept its annotations. */
+    @Test
+    void noClassImportsJackson2() {
+        noClasses()
+                .should()
+                .dependOnClassesThat(resideInAPackage("com.fasterxml.jackson..")
+                        .and(DescribedPredicate.not(resideInAPackage("com.fasterxml.jackson.annotation"))))
+                .check(PRODUCTION_AND_CHAOS);
+    }
+
     /** Kafka's {@code ConfigDef}, a public API, may be used anywhere. */
     @Test
     void onlyTheHostedCoordinatorTheKafkaListenerAndKafkaClientsImportKafka() {

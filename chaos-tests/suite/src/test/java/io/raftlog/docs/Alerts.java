@@ -3,11 +3,8 @@ package io.raftlog.docs;
 import static io.raftlog.docs.NetworkHosts.quote;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftlog.fault.system.SystemTool;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +12,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * The alerts of one secured cluster, from a real Prometheus on one of the {@link NetworkHosts}. It runs the rules as they are shipped, so
@@ -78,11 +77,11 @@ final class Alerts {
         return get("alerts", "")
                 .requiredAt("/data/alerts")
                 .valueStream()
-                .filter(each -> each.requiredAt("/labels/alertname").asText().equals(alert))
+                .filter(each -> each.requiredAt("/labels/alertname").asString().equals(alert))
                 .findFirst()
                 .orElseThrow()
                 .requiredAt("/annotations/run")
-                .asText();
+                .asString();
     }
 
     /** Waits until no other alerts fire than these. */
@@ -112,8 +111,8 @@ final class Alerts {
 
     private Set<String> names(String expression) {
         JsonNode response = get("query", expression);
-        assertThat(response.path("status").asText()).as("%s", response).isEqualTo("success");
-        Set<String> names = new TreeSet<>(response.findValuesAsText("alertname"));
+        assertThat(response.path("status").asString()).as("%s", response).isEqualTo("success");
+        Set<String> names = new TreeSet<>(response.findValuesAsString("alertname"));
         names.remove(IGNORED);
         return names;
     }
@@ -125,11 +124,7 @@ final class Alerts {
 
     private JsonNode get(String endpoint, String expression) {
         String curl = "curl -fs --noproxy '*' --get --data-urlencode %s 127.0.0.1:%d/api/v1/%s || echo '{}'";
-        try {
-            return new ObjectMapper()
-                    .readTree(hosts.run(machine, curl.formatted(quote("query=" + expression), port, endpoint)));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return new ObjectMapper()
+                .readTree(hosts.run(machine, curl.formatted(quote("query=" + expression), port, endpoint)));
     }
 }

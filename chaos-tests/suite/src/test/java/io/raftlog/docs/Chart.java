@@ -2,13 +2,13 @@ package io.raftlog.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftlog.fault.system.SystemTool;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** The objects that {@code helm template} renders from a chart, without a cluster. */
 record Chart(List<JsonNode> objects) {
@@ -33,7 +33,7 @@ record Chart(List<JsonNode> objects) {
 
     List<JsonNode> all(String kind) {
         return objects.stream()
-                .filter(object -> object.required("kind").asText().equals(kind))
+                .filter(object -> object.required("kind").asString().equals(kind))
                 .toList();
     }
 

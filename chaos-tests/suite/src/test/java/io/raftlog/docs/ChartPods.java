@@ -2,9 +2,6 @@ package io.raftlog.docs;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,6 +9,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The pods of a rendered {@link Chart}, without a control plane: the test starts and stops each {@link Pod}. Several clusters can share
@@ -46,15 +46,15 @@ final class ChartPods {
 
     /** The name of the headless service, from which clients bootstrap. */
     String domain() {
-        return statefulSet.requiredAt("/spec/serviceName").asText() + "." + namespace() + ".svc";
+        return statefulSet.requiredAt("/spec/serviceName").asString() + "." + namespace() + ".svc";
     }
 
     private String namespace() {
-        return statefulSet.requiredAt("/metadata/namespace").asText();
+        return statefulSet.requiredAt("/metadata/namespace").asString();
     }
 
     private String name(int id) {
-        return statefulSet.requiredAt("/metadata/name").asText() + "-" + id;
+        return statefulSet.requiredAt("/metadata/name").asString() + "-" + id;
     }
 
     void createSecret(String name, Map<String, String> files) {
@@ -66,14 +66,14 @@ final class ChartPods {
 
     /** Starts a pod as the controller of the StatefulSet would create it, and does not wait until it is ready. */
     void start(int id) throws IOException {
-        ObjectNode pod = statefulSet.requiredAt("/spec/template").deepCopy();
+        ObjectNode pod = (ObjectNode) statefulSet.requiredAt("/spec/template").deepCopy();
         pod.withObject("/metadata").put("name", name(id)).put("namespace", namespace());
         pod.withObject("/metadata/labels").put("apps.kubernetes.io/pod-index", Integer.toString(id));
         pod.withObject("/spec").put("nodeName", machines.get(id - 1));
         for (JsonNode claim : statefulSet.requiredAt("/spec/volumeClaimTemplates")) {
             pod.withArray("/spec/volumes")
                     .addObject()
-                    .put("name", claim.requiredAt("/metadata/name").asText())
+                    .put("name", claim.requiredAt("/metadata/name").asString())
                     .putObject("persistentVolumeClaim");
         }
         pods.put(id, new Pod(hosts, podman, pod, sources, folder));
@@ -81,7 +81,8 @@ final class ChartPods {
 
     /** Starts the pod of a CronJob on the first machine. */
     Pod startJob(JsonNode cronJob) throws IOException {
-        ObjectNode pod = cronJob.requiredAt("/spec/jobTemplate/spec/template").deepCopy();
+        ObjectNode pod = (ObjectNode)
+                cronJob.requiredAt("/spec/jobTemplate/spec/template").deepCopy();
         pod.withObject("/metadata").put("name", "job").put("namespace", namespace());
         pod.withObject("/spec").put("nodeName", machines.get(0));
         return new Pod(hosts, podman, pod, sources, folder);

@@ -1,13 +1,13 @@
 package io.raftlog.docs;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.yaml.snakeyaml.Yaml;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * The container of one node, as Compose would start it from {@code docs/containers/compose.yaml}.
@@ -31,15 +31,15 @@ record Container(String host, String image, Map<String, String> environment, Lis
             if (!spec.has("entrypoint")) {
                 containers.add(new Container(
                         service.getKey(),
-                        spec.required("image").asText(),
+                        spec.required("image").asString(),
                         spec.required("environment")
                                 .propertyStream()
                                 .collect(Collectors.toMap(
                                         Map.Entry::getKey,
-                                        each -> each.getValue().asText())),
+                                        each -> each.getValue().asString())),
                         spec.required("ports")
                                 .valueStream()
-                                .map(port -> Integer.valueOf(port.asText().replaceAll(".*:", "")))
+                                .map(port -> Integer.valueOf(port.asString().replaceAll(".*:", "")))
                                 .toList()));
             }
         }

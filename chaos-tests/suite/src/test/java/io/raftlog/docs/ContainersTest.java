@@ -3,7 +3,6 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.tier.LongRunning;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Runs the image in {@link Podman}, alone and as the Compose file describes. Each container has the network of a simulated machine, and
@@ -105,7 +105,7 @@ class ContainersTest {
                 Map.of(),
                 volumes(keys) + " --entrypoint "
                         + NetworkHosts.quote(keys.required("entrypoint").toString()) + " "
-                        + keys.required("image").asText() + " " + words(keys.required("command"))));
+                        + keys.required("image").asString() + " " + words(keys.required("command"))));
         List<Container> nodes = Container.ofCompose();
         for (Container node : nodes) {
             String volumes = volumes(Container.services().required(node.host()));
@@ -143,12 +143,14 @@ class ContainersTest {
     private static String volumes(JsonNode service) {
         return service.required("volumes")
                 .valueStream()
-                .map(volume -> "--volume " + volume.asText())
+                .map(volume -> "--volume " + volume.asString())
                 .collect(Collectors.joining(" "));
     }
 
     private static String words(JsonNode list) {
-        return list.valueStream().map(word -> NetworkHosts.quote(word.asText())).collect(Collectors.joining(" "));
+        return list.valueStream()
+                .map(word -> NetworkHosts.quote(word.asString()))
+                .collect(Collectors.joining(" "));
     }
 
     /** Waits until the health check of the Compose file succeeds in a container. */

@@ -3,9 +3,6 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.raftlog.docs.OperationsClients.Loss;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tls.CertifiedKey;
@@ -24,6 +21,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Installs the chart with Helm into {@link Kubernetes}, and operates it while {@link OperationsClients} write and read. The values
@@ -131,11 +131,11 @@ class HelmChartTest {
         assertOutsideClientsAreServed(3);
         assertScrapesSucceed();
 
-        List<String> before = kubernetes.get("pods").findValuesAsText("uid");
+        List<String> before = kubernetes.get("pods").findValuesAsString("uid");
         kubernetes.run("helm upgrade raftlog ./chart --reuse-values --set replicas=4");
         issueCertificate();
         awaitRollout(4);
-        assertThat(kubernetes.get("pods").findValuesAsText("uid")).containsAll(before);
+        assertThat(kubernetes.get("pods").findValuesAsString("uid")).containsAll(before);
         assertRacks("a", "a", "b", "c");
         kubernetes.exec("raftlog-4", "raftlog cluster rebalance --apply --yes --wait");
         clients.check("the growth");
@@ -201,7 +201,7 @@ class HelmChartTest {
                 helm install events ./old --set spread=hosts -f metrics.yaml -f outside.yaml -f certificate.yaml
                 """.formatted(Repository.ROOT, commit));
         String objects = "statefulsets,services,configmaps,poddisruptionbudgets,certificates,podmonitors";
-        List<String> before = kubernetes.get(objects).findValuesAsText("uid");
+        List<String> before = kubernetes.get(objects).findValuesAsString("uid");
         Map<String, String> variables =
                 Pod.environment(kubernetes.get("statefulset events").at("/spec/template"), "");
 
@@ -210,7 +210,7 @@ class HelmChartTest {
         // The API server refuses a change of the selector or of the claim template.
         kubernetes.run("helm upgrade events ./chart --reset-then-reuse-values -f platform.yaml");
 
-        assertThat(kubernetes.get(objects).findValuesAsText("uid")).isEqualTo(before);
+        assertThat(kubernetes.get(objects).findValuesAsString("uid")).isEqualTo(before);
         assertThat(Pod.environment(kubernetes.get("statefulset events").at("/spec/template"), ""))
                 .containsAllEntriesOf(variables);
     }
@@ -274,7 +274,7 @@ class HelmChartTest {
     private void assertRacks(String... racks) throws IOException {
         assertThat(new ObjectMapper()
                         .readTree(kubernetes.exec("raftlog-1", "raftlog node list -o json"))
-                        .findValuesAsText("rack"))
+                        .findValuesAsString("rack"))
                 .containsExactlyInAnyOrder(racks);
     }
 
@@ -302,21 +302,21 @@ class HelmChartTest {
                 .contains("\"targetLabel\":\"job\"", "\"replacement\":\"raftlog\"");
         List<String> selector = new ArrayList<>();
         spec.requiredAt("/selector/matchLabels")
-                .forEachEntry((label, value) -> selector.add(label + "=" + value.asText()));
+                .forEachEntry((label, value) -> selector.add(label + "=" + value.asString()));
         JsonNode pods = kubernetes.get("pods -l " + String.join(",", selector)).required("items");
         assertThat(pods).hasSize(3);
         for (JsonNode pod : pods) {
-            String server = endpoint.requiredAt("/tlsConfig/serverName").asText() + ":"
-                    + Pod.port(pod, endpoint.required("port").asText());
+            String server = endpoint.requiredAt("/tlsConfig/serverName").asString() + ":"
+                    + Pod.port(pod, endpoint.required("port").asString());
             assertThat(kubernetes.run(
                             "curl -fsS -u prometheus:a-password-of-prometheus --cacert %s --resolve %s:%s %s://%s%s"
                                     .formatted(
                                             folder.resolve("ca.pem"),
                                             server,
-                                            pod.at("/status/podIP").asText(),
-                                            endpoint.required("scheme").asText(),
+                                            pod.at("/status/podIP").asString(),
+                                            endpoint.required("scheme").asString(),
                                             server,
-                                            endpoint.required("path").asText())))
+                                            endpoint.required("path").asString())))
                     .contains("raftlog_");
         }
     }
@@ -325,12 +325,15 @@ class HelmChartTest {
     private void issueCertificate() throws IOException {
         JsonNode spec = kubernetes.get("certificate raftlog").required("spec");
         CertifiedKey issued = companyCa.issueServer(
-                spec.required("dnsNames").valueStream().map(JsonNode::asText).toList(), Instant.now());
+                spec.required("dnsNames").valueStream().map(JsonNode::asString).toList(), Instant.now());
         kubernetes.run("""
                 kubectl create secret generic %s --from-literal=tls.crt='%s' --from-literal=tls.key='%s' --from-literal=ca.crt='%s' \\
                     --dry-run=client -o yaml | kubectl apply -f -
                 """.formatted(
-                spec.required("secretName").asText(), issued.chainPem(), issued.keyPem(), companyCa.certificatesPem()));
+                        spec.required("secretName").asString(),
+                        issued.chainPem(),
+                        issued.keyPem(),
+                        companyCa.certificatesPem()));
     }
 
     private static String eviction(String pod) {

@@ -2,7 +2,6 @@ package io.raftlog.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.raftlog.fault.system.SystemTool;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.Version;
@@ -12,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Checks what {@code helm template} renders from the values that fit the chart to a platform. */
 @LongRunning("needs Helm")
@@ -42,27 +42,27 @@ class HelmValuesTest {
         JsonNode pod = chart.podTemplate().required("spec");
         JsonNode node = Pod.container(chart.podTemplate());
 
-        assertThat(node.path("image").asText()).isEqualTo("new.example.com/team/raftlog:1@sha256:0");
-        assertThat(node.path("imagePullPolicy").asText()).isEqualTo("Always");
-        assertThat(pod.path("imagePullSecrets").findValuesAsText("name")).containsExactly("own", "shared");
+        assertThat(node.path("image").asString()).isEqualTo("new.example.com/team/raftlog:1@sha256:0");
+        assertThat(node.path("imagePullPolicy").asString()).isEqualTo("Always");
+        assertThat(pod.path("imagePullSecrets").findValuesAsString("name")).containsExactly("own", "shared");
         assertThat(pod.path("serviceAccountName"))
                 .isEqualTo(chart.only("ServiceAccount").requiredAt("/metadata/name"));
-        assertThat(chart.only("ServiceAccount").at("/metadata/annotations/role").asText())
+        assertThat(chart.only("ServiceAccount").at("/metadata/annotations/role").asString())
                 .isEqualTo("backup");
         assertThat(pod.path("automountServiceAccountToken").asBoolean()).isTrue();
         assertThat(fields(pod.path("securityContext")))
                 .contains("runAsUser", "runAsNonRoot")
                 .doesNotContain("fsGroup");
         assertThat(fields(node.path("securityContext"))).contains("runAsGroup", "readOnlyRootFilesystem");
-        assertThat(pod.path("priorityClassName").asText()).isEqualTo("high");
-        assertThat(pod.path("runtimeClassName").asText()).isEqualTo("sandbox");
-        assertThat(node.path("env").findValuesAsText("name")).endsWith("OLD", "NEW");
-        assertThat(node.path("envFrom").findValuesAsText("name")).containsExactly("variables");
-        assertThat(pod.path("volumes").findValuesAsText("name")).contains("keys", "plugins");
-        assertThat(node.path("volumeMounts").findValuesAsText("name")).contains("data", "plugins");
-        assertThat(pod.at("/initContainers/0/name").asText()).isEqualTo("first");
-        assertThat(pod.at("/containers/1/name").asText()).isEqualTo("beside");
-        assertThat(pod.findValuesAsText("topologyKey"))
+        assertThat(pod.path("priorityClassName").asString()).isEqualTo("high");
+        assertThat(pod.path("runtimeClassName").asString()).isEqualTo("sandbox");
+        assertThat(node.path("env").findValuesAsString("name")).endsWith("OLD", "NEW");
+        assertThat(node.path("envFrom").findValuesAsString("name")).containsExactly("variables");
+        assertThat(pod.path("volumes").findValuesAsString("name")).contains("keys", "plugins");
+        assertThat(node.path("volumeMounts").findValuesAsString("name")).contains("data", "plugins");
+        assertThat(pod.at("/initContainers/0/name").asString()).isEqualTo("first");
+        assertThat(pod.at("/containers/1/name").asString()).isEqualTo("beside");
+        assertThat(pod.findValuesAsString("topologyKey"))
                 .containsExactly("kubernetes.io/hostname", "shelf", "topology.kubernetes.io/zone", "room");
     }
 
@@ -81,8 +81,8 @@ class HelmValuesTest {
                 """);
 
         assertThat(chart.objects()).allSatisfy(object -> {
-            assertThat(object.at("/metadata/labels/team").asText()).isEqualTo("shop");
-            assertThat(object.at("/metadata/annotations/owner").asText()).isEqualTo("shop");
+            assertThat(object.at("/metadata/labels/team").asString()).isEqualTo("shop");
+            assertThat(object.at("/metadata/annotations/owner").asString()).isEqualTo("shop");
         });
         assertThat(chart.podTemplate().at("/metadata/labels").properties())
                 .containsAll(plain.podTemplate().at("/metadata/labels").properties())
@@ -106,7 +106,7 @@ class HelmValuesTest {
                 .podTemplate();
 
         assertThat(List.of("fsGroup", "runAsUser", "runAsGroup")).noneMatch(id -> assigned.findValue(id) != null);
-        assertThat(chosen.findValuesAsText("fsGroup")).containsExactly("7");
+        assertThat(chosen.findValuesAsString("fsGroup")).containsExactly("7");
     }
 
     @Test
@@ -141,7 +141,7 @@ class HelmValuesTest {
 
         assertThat(Chart.render(folder, "shop").all("StatefulSet"))
                 .map(set -> set.at("/spec/selector/matchLabels/app.kubernetes.io~1instance")
-                        .asText())
+                        .asString())
                 .containsExactlyInAnyOrder("shop-east", "west");
         assertThat(Chart.render(folder, "shop", "--set=east.enabled=false")
                         .objects()

@@ -1,7 +1,5 @@
 package io.raftlog.docs;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftlog.fault.system.SystemTool;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,6 +14,8 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /**
  * A real control plane of Kubernetes, whose machines are {@link NetworkHosts}. This class takes the place of the kubelets and
@@ -168,11 +168,11 @@ final class Kubernetes {
                 .toList();
         publishNames(objects);
         for (JsonNode object : objects) {
-            if (!object.required("kind").asText().equals("Pod")) {
+            if (!object.required("kind").asString().equals("Pod")) {
                 continue;
             }
-            String name = object.at("/metadata/name").asText();
-            String machine = object.at("/spec/nodeName").asText();
+            String name = object.at("/metadata/name").asString();
+            String machine = object.at("/spec/nodeName").asString();
             Pod pod = pods.get(name);
             if (object.at("/metadata").has("deletionTimestamp")) {
                 terminate(name, pod);
@@ -217,17 +217,17 @@ final class Kubernetes {
         var lines = new StringBuilder();
         for (JsonNode item : objects) {
             JsonNode hostname = item.at("/metadata/annotations/external-dns.alpha.kubernetes.io~1hostname");
-            if (hostname.isTextual()) {
-                external.put(item.at("/metadata/name").asText(), hostname.asText());
+            if (hostname.isString()) {
+                external.put(item.at("/metadata/name").asString(), hostname.asString());
             }
             String service =
-                    item.at("/metadata/labels/kubernetes.io~1service-name").asText();
+                    item.at("/metadata/labels/kubernetes.io~1service-name").asString();
             String domain = service + "." + NAMESPACE + ".svc";
             for (JsonNode endpoint : item.path("endpoints")) {
                 if (endpoint.at("/conditions/ready").asBoolean()) {
-                    String address = endpoint.at("/addresses/0").asText();
+                    String address = endpoint.at("/addresses/0").asString();
                     String own = endpoint.has("hostname")
-                            ? endpoint.required("hostname").asText() + "." + domain
+                            ? endpoint.required("hostname").asString() + "." + domain
                             : external.get(service);
                     lines.append(address + " " + own + " " + domain + " " + service + "\n");
                 }

@@ -40,7 +40,7 @@ class NoticeRules {
     private static final Pattern ONLY_FOR_TESTS =
             Pattern.compile("junit-.*|jqwik.*|assertj-core|byte-buddy|awaitility|hamcrest|archunit.*|opentest4j"
                     + "|apiguardian-api|surefire-.*|selenium-.*|opentelemetry-.*|auto-service-annotations"
-                    + "|kafka-streams|rocksdbjni");
+                    + "|kafka-streams|rocksdbjni|snakeyaml");
 
     @Test
     void exactlyTheJarsOfTheDistributionAreNamed() throws IOException {

@@ -4,7 +4,6 @@ import static io.raftlog.docs.NetworkHosts.quote;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.raftlog.fault.system.SystemTool;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,6 +19,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import tools.jackson.databind.JsonNode;
 
 /**
  * One incarnation of a pod in {@link Podman}. This class does the work of a kubelet: the pod's first container gets its image,
@@ -47,10 +47,10 @@ final class Pod {
     Pod(NetworkHosts hosts, Podman podman, JsonNode object, List<JsonNode> sources, Path folder) throws IOException {
         this.podman = podman;
         this.object = object;
-        String machine = object.requiredAt("/spec/nodeName").asText();
-        String host = object.requiredAt("/metadata/name").asText();
+        String machine = object.requiredAt("/spec/nodeName").asString();
+        String host = object.requiredAt("/metadata/name").asString();
         address = hosts.address(machine);
-        name = host + "." + object.requiredAt("/metadata/namespace").asText();
+        name = host + "." + object.requiredAt("/metadata/namespace").asString();
         volumes = folder.resolve(name);
 
         Map<String, String> environment = environmentFrom(sources);
@@ -70,7 +70,7 @@ final class Pod {
                     .forEach(entry -> variables.put(
                             entry.getKey(),
                             new String(
-                                    Base64.getDecoder().decode(entry.getValue().asText()), UTF_8)));
+                                    Base64.getDecoder().decode(entry.getValue().asString()), UTF_8)));
         }
         return variables;
     }
@@ -87,7 +87,7 @@ final class Pod {
         String kind = volume.has("secret") ? "Secret" : "ConfigMap";
         JsonNode name = volume.at(volume.has("secret") ? "/secret/secretName" : "/configMap/name");
         return sources.stream()
-                .filter(source -> source.required("kind").asText().equals(kind)
+                .filter(source -> source.required("kind").asString().equals(kind)
                         && source.requiredAt("/metadata/name").equals(name))
                 .findAny();
     }
@@ -107,7 +107,7 @@ final class Pod {
         if (!own.path("allowPrivilegeEscalation").asBoolean(true)) {
             options.append(" --security-opt no-new-privileges");
         }
-        own.at("/capabilities/drop").forEach(capability -> options.append(" --cap-drop " + capability.asText()));
+        own.at("/capabilities/drop").forEach(capability -> options.append(" --cap-drop " + capability.asString()));
         return options + " --read-only=" + own.path("readOnlyRootFilesystem").asBoolean();
     }
 
@@ -115,11 +115,11 @@ final class Pod {
     private String createVolumes() throws IOException {
         Map<String, JsonNode> declared = new HashMap<>();
         object.requiredAt("/spec/volumes")
-                .forEach(volume -> declared.put(volume.required("name").asText(), volume));
+                .forEach(volume -> declared.put(volume.required("name").asString(), volume));
         JsonNode group = object.at("/spec/securityContext/fsGroup");
         var options = new StringBuilder();
         for (JsonNode mount : container(object).required("volumeMounts")) {
-            String volume = mount.required("name").asText();
+            String volume = mount.required("name").asString();
             Path directory = volumes.resolve(volume);
             JsonNode spec = Objects.requireNonNull(declared.get(volume), volume);
             if (!spec.has("persistentVolumeClaim")) {
@@ -129,7 +129,7 @@ final class Pod {
             SystemTool.run("install", "-d", "-m", mode, "-g", Long.toString(group.asLong()), directory.toString());
             String access = mount.path("readOnly").asBoolean() ? ":ro" : "";
             options.append(" --volume "
-                    + quote(directory + ":" + mount.required("mountPath").asText() + access));
+                    + quote(directory + ":" + mount.required("mountPath").asString() + access));
         }
         return options.toString();
     }
@@ -143,8 +143,8 @@ final class Pod {
             }
             for (Map.Entry<String, JsonNode> entry :
                     source.get().required("data").properties()) {
-                String text = entry.getValue().asText();
-                Path file = volumes.resolve(volume.required("name").asText()).resolve(entry.getKey());
+                String text = entry.getValue().asString();
+                Path file = volumes.resolve(volume.required("name").asString()).resolve(entry.getKey());
                 Path next = Files.write(
                         file.resolveSibling("..next"),
                         volume.has("secret") ? Base64.getDecoder().decode(text) : text.getBytes(UTF_8));
@@ -173,8 +173,8 @@ final class Pod {
                 .as("%s runs; its output is in %s.txt", name, volumes)
                 .isTrue();
         JsonNode probe = container(object).requiredAt("/readinessProbe/httpGet");
-        String url = address + ":" + port(object, probe.required("port").asText())
-                + probe.required("path").asText();
+        String url = address + ":" + port(object, probe.required("port").asString())
+                + probe.required("path").asString();
         return podman.run("curl -fs --max-time 5 -o /dev/null " + url + " || echo no")
                 .isEmpty();
     }
@@ -203,7 +203,7 @@ final class Pod {
 
     /** The last arguments of {@code podman run} for a pod or a pod template. */
     static String imageAndCommand(JsonNode pod, Map<String, String> environment) {
-        return "--entrypoint '' " + container(pod).required("image").asText() + " "
+        return "--entrypoint '' " + container(pod).required("image").asString() + " "
                 + command(container(pod).required("command"), environment);
     }
 
@@ -211,17 +211,17 @@ final class Pod {
     static Map<String, String> environment(JsonNode pod, String hostAddress) {
         Map<String, String> environment = new LinkedHashMap<>();
         for (JsonNode variable : container(pod).required("env")) {
-            String field = variable.at("/valueFrom/fieldRef/fieldPath").asText();
+            String field = variable.at("/valueFrom/fieldRef/fieldPath").asString();
             Matcher label = LABEL.matcher(field);
             String value;
             if (label.matches()) {
-                value = pod.at("/metadata/labels").path(label.group(1)).asText();
+                value = pod.at("/metadata/labels").path(label.group(1)).asString();
             } else {
                 value = field.equals("status.hostIP")
                         ? hostAddress
-                        : expand(variable.required("value").asText(), environment);
+                        : expand(variable.required("value").asString(), environment);
             }
-            environment.put(variable.required("name").asText(), value);
+            environment.put(variable.required("name").asString(), value);
         }
         return environment;
     }
@@ -240,7 +240,7 @@ final class Pod {
         return container(pod)
                 .required("ports")
                 .valueStream()
-                .filter(port -> port.required("name").asText().equals(name))
+                .filter(port -> port.required("name").asString().equals(name))
                 .findAny()
                 .orElseThrow()
                 .required("containerPort")
@@ -251,7 +251,7 @@ final class Pod {
     private static String command(JsonNode arguments, Map<String, String> environment) {
         return arguments
                 .valueStream()
-                .map(each -> NetworkHosts.quote(expand(each.asText(), environment)))
+                .map(each -> NetworkHosts.quote(expand(each.asString(), environment)))
                 .collect(Collectors.joining(" "));
     }
 }

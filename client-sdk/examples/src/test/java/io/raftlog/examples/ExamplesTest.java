@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serde;
@@ -41,6 +40,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Tests that each example does what the README claims, also when a node is killed. */
 @Slow("starts each example as a process, and heals the cluster after each")
@@ -92,7 +92,7 @@ class ExamplesTest {
             assertThat(values(client, "reservations")).hasSize(48).containsExactlyInAnyOrderElementsOf(checkouts);
             checkouts.stream()
                     .collect(groupingBy(
-                            order -> order.get("item").asText(),
+                            order -> order.get("item").asString(),
                             summingInt(order -> order.get("quantity").asInt())))
                     .forEach((item, sum) -> assertThat(checkout.printed())
                             .anyMatch(line -> line.endsWith("sold " + sum + " " + item + ", reserved " + sum)));

@@ -1,6 +1,5 @@
 package com.example;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftlog.client.Producer;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.RecordMetadata;
@@ -8,17 +7,17 @@ import io.raftlog.client.Serde;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.error.RefusedException;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Writes orders to a topic as JSON, and reads them back. Thread-safe. */
 public final class Orders {
     static final String TOPIC = "starter-orders";
-    private static final ObjectMapper MAPPER = new ObjectMapper();
-    private static final Serde<Order> JSON = Serde.of(Orders::toJson, Orders::fromJson);
+    private static final JsonMapper MAPPER = new JsonMapper();
+    private static final Serde<Order> JSON =
+            Serde.of(MAPPER::writeValueAsBytes, json -> MAPPER.readValue(json, Order.class));
 
     public record Order(String customer, int quantity, String item) {}
 
@@ -62,21 +61,5 @@ public final class Orders {
             }
         }
         return orders;
-    }
-
-    private static byte[] toJson(Order order) {
-        try {
-            return MAPPER.writeValueAsBytes(order);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static Order fromJson(byte[] json) {
-        try {
-            return MAPPER.readValue(json, Order.class);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

@@ -1,12 +1,13 @@
 package io.raftlog.kafka.oracle;
 
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /**
  * An entry of {@code differences.yaml}, which lists all intentional differences between raftlog and Kafka. The comment
@@ -52,7 +53,11 @@ record KnownDifference(String subject, String kafka, String raftlog, String reas
 
     private static List<KnownDifference> load() {
         try (InputStream list = KnownDifference.class.getResourceAsStream("differences.yaml")) {
-            return List.of(new YAMLMapper().readValue(list, KnownDifference[].class));
+            return List.of(YAMLMapper.builder()
+                    .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                    .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+                    .build()
+                    .readValue(list, KnownDifference[].class));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,12 +1,14 @@
 package io.raftlog.tools.input;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParseException;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import java.io.IOException;
+import io.raftlog.tools.admin.output.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Reads one top-level field of a JSON object without keeping the rest in memory.
@@ -14,7 +16,11 @@ import java.util.Optional;
  * <p>Thread-safe.
  */
 public final class JsonField {
-    private static final JsonFactory JSON = new JsonFactory();
+    private static final JsonFactory JSON = JsonFactory.builder()
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNestingDepth(Json.MAX_RECORD_DEPTH)
+                    .build())
+            .build();
 
     private final String name;
 
@@ -33,11 +39,11 @@ public final class JsonField {
      * @throws IllegalArgumentException if the line is not a JSON object, or the field is an object or array
      */
     public Optional<byte[]> of(byte[] line) {
-        try (JsonParser parser = JSON.createParser(line)) {
+        try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), line)) {
             if (parser.nextToken() != JsonToken.START_OBJECT) {
                 throw new IllegalArgumentException("is not a JSON object");
             }
-            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
                 boolean found = parser.currentName().equals(name);
                 JsonToken value = parser.nextToken();
                 if (found) {
@@ -46,20 +52,18 @@ public final class JsonField {
                 parser.skipChildren();
             }
             return Optional.empty();
-        } catch (JsonParseException e) {
+        } catch (JacksonException e) {
             throw new IllegalArgumentException("is not JSON: " + e.getOriginalMessage(), e);
-        } catch (IOException e) {
-            throw new IllegalArgumentException("is not JSON: " + e.getMessage(), e);
         }
     }
 
-    private Optional<byte[]> text(JsonToken value, JsonParser parser) throws IOException {
+    private Optional<byte[]> text(JsonToken value, JsonParser parser) {
         if (value == JsonToken.VALUE_NULL) {
             return Optional.empty();
         }
         if (!value.isScalarValue()) {
             throw new IllegalArgumentException("has an object or array in field \"" + name + "\"");
         }
-        return Optional.of(parser.getText().getBytes(StandardCharsets.UTF_8));
+        return Optional.of(parser.getString().getBytes(StandardCharsets.UTF_8));
     }
 }

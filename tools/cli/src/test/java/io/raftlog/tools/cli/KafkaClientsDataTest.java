@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
@@ -37,6 +36,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests that commands, metrics, backups and the node's log handle any id, offset and timestamp that Kafka clients can
@@ -278,7 +278,7 @@ class KafkaClientsDataTest {
 
     private static List<String> texts(String json, String field) {
         return Json.read(json.getBytes(UTF_8)).findValues(field).stream()
-                .map(JsonNode::asText)
+                .map(JsonNode::asString)
                 .toList();
     }
 

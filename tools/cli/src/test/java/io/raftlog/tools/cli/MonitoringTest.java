@@ -3,9 +3,6 @@ package io.raftlog.tools.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import io.raftlog.client.Consumer;
 import io.raftlog.client.Producer;
 import io.raftlog.client.RaftlogClient;
@@ -37,6 +34,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /**
  * Tests the HTTP endpoints and the Prometheus metrics of three nodes under load. Node 3 is configured to treat its disk
@@ -196,19 +196,18 @@ class MonitoringTest {
             for (JsonNode panel :
                     new ObjectMapper().readTree(generated("dashboard")).get("panels")) {
                 String expression = panel.at("/targets/0/expr")
-                        .asText()
+                        .asString()
                         .replace("$cluster", cluster.clusterId())
                         .replace("$__rate_interval", "10s");
                 prometheus.awaitNumber(expression);
             }
-            for (JsonNode rule :
-                    new ObjectMapper(new YAMLFactory()).readTree(alerts()).at("/groups/0/rules")) {
+            for (JsonNode rule : new YAMLMapper().readTree(alerts()).at("/groups/0/rules")) {
                 if (!rule.has("alert")) {
                     continue;
                 }
                 // A false PromQL comparison has an empty result. With "bool" it yields 0, provided that its metrics
                 // exist.
-                prometheus.awaitNumber(rule.get("expr").asText().replaceAll(" (==|<|>=|>) ", " $1 bool "));
+                prometheus.awaitNumber(rule.get("expr").asString().replaceAll(" (==|<|>=|>) ", " $1 bool "));
             }
             prometheus.awaitNumber(
                     "ALERTS{alertname=\"RaftlogNodeNeedsAttention\", node=\"3\", code=\"" + CODE + "\"}");

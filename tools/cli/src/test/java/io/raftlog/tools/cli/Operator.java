@@ -2,14 +2,14 @@ package io.raftlog.tools.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftlog.tools.admin.output.ExitCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** Somebody who runs commands. A command is split at its spaces. */
 public record Operator(Path directory, Map<String, String> environment, String input) {

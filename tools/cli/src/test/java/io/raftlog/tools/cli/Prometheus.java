@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftlog.tier.TestPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,6 +18,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Assumptions;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** A real Prometheus that scrapes every second. */
 final class Prometheus implements AutoCloseable {
@@ -87,7 +87,7 @@ final class Prometheus implements AutoCloseable {
                 .body();
         JsonNode result = new ObjectMapper().readTree(response).at("/data/result");
         return result.findValues("value").stream()
-                .map(value -> value.get(1).asText())
+                .map(value -> value.get(1).asString())
                 .toList();
     }
 

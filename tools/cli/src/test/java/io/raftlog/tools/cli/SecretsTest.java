@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.raftlog.broker.TestCluster;
 import io.raftlog.client.Profile;
 import io.raftlog.client.RaftlogClient;
@@ -57,6 +56,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
+import tools.jackson.databind.ObjectMapper;
 
 /** No password, token or key shows where others can read it (as in NATS's CVE-2026-33247). */
 class SecretsTest {

@@ -79,7 +79,7 @@ class SecurityCommandsTest {
     void aUserWorksFromItsCreationToItsDeletion() throws IOException {
         String generated = admin.json("user create shop --writes ord* --reads orders --group shop")
                 .get("password")
-                .asText();
+                .asString();
         Operator shop = user("shop", generated);
 
         shop.withInput("second\n").run("produce orders");

@@ -18,6 +18,12 @@ class JsonFieldTest {
     }
 
     @Test
+    void aFieldIsFoundAfterDeepNesting() {
+        assertThat(text("{\"a\":" + "[".repeat(999) + "]".repeat(999) + ",\"key\":1}"))
+                .contains("1");
+    }
+
+    @Test
     void aMissingOrNullFieldIsEmpty() {
         assertThat(text("{\"other\":[1,{\"key\":2}]}")).isEmpty();
         assertThat(text("{\"key\":null}")).isEmpty();

@@ -72,6 +72,7 @@ class HostileStateFileProperties {
                 "{}",
                 "[".repeat(100_000),
                 VALID + "{}",
+                VALID.replace("joined", "jioned"),
                 VALID.replace("\"c\"", "null"),
                 VALID.replace("{\"a\": \"b\"}", "null"),
                 VALID.replace("\"b\"", "null"),

@@ -1,9 +1,9 @@
 package io.raftlog.tools.admin.format;
 
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HexFormat;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /** How the bytes of a key, value or topic name are written and parsed. */
 enum TextEncoding {
@@ -47,7 +47,7 @@ enum TextEncoding {
     }
 
     private static byte[] jsonString(byte[] bytes) {
-        char[] quoted = JsonStringEncoder.getInstance().quoteAsString(new String(bytes, StandardCharsets.UTF_8));
+        char[] quoted = JsonStringEncoder.getInstance().quoteAsCharArray(new String(bytes, StandardCharsets.UTF_8));
         return ("\"" + new String(quoted) + "\"").getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -1,32 +1,33 @@
 package io.raftlog.tools.admin.output;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
-import com.fasterxml.jackson.annotation.PropertyAccessor;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
-import com.fasterxml.jackson.core.util.Separators;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.ObjectReader;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.cfg.MapperBuilder;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.ser.std.StdSerializer;
-import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
-import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.raftlog.protocol.Names;
 import java.io.IOException;
 import java.io.Writer;
 import java.util.List;
+import java.util.regex.Pattern;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.DefaultPrettyPrinter;
+import tools.jackson.core.util.Separators;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.ObjectReader;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.SerializationFeature;
+import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.cfg.MapperBuilder;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.ser.std.StdSerializer;
+import tools.jackson.dataformat.yaml.YAMLFactory;
+import tools.jackson.dataformat.yaml.YAMLMapper;
+import tools.jackson.dataformat.yaml.YAMLWriteFeature;
+import tools.jackson.dataformat.yaml.util.StringQuotingChecker;
 
 /**
  * Writes values as JSON and YAML: records by their component names, times as ISO-8601 in UTC, empty lists as {@code
@@ -35,11 +36,14 @@ import java.util.List;
  * <p>Thread-safe.
  */
 public final class Json {
+    /** The maximum nesting depth of JSON in a record. It is twice Jackson's default. */
+    public static final int MAX_RECORD_DEPTH = 1_000;
+
     private static final ObjectMapper MAPPER = configure(JsonMapper.builder()).build();
 
     /** Prints a space only after the colon, as in {@code "key": value}, and an empty list as {@code []}. */
     private static final DefaultPrettyPrinter INDENTED = new DefaultPrettyPrinter(Separators.createDefaultInstance()
-            .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+            .withObjectNameValueSpacing(Separators.Spacing.AFTER)
             .withObjectEmptySeparator("")
             .withArrayEmptySeparator(""));
 
@@ -53,9 +57,8 @@ public final class Json {
     public static JsonNode read(byte[] document) {
         try {
             return Reading.STRICT.readTree(document);
-        } catch (IOException e) {
-            String reason = e instanceof JsonProcessingException parse ? parse.getOriginalMessage() : e.getMessage();
-            throw new IllegalArgumentException("is not JSON: " + reason, e);
+        } catch (JacksonException e) {
+            throw new IllegalArgumentException("is not JSON: " + e.getOriginalMessage(), e);
         }
     }
 
@@ -67,7 +70,7 @@ public final class Json {
     public static <T> T read(byte[] document, Class<T> type) {
         try {
             return MAPPER.readValue(document, type);
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             throw new IllegalArgumentException("is not a " + type.getSimpleName() + ": " + e.getMessage(), e);
         }
     }
@@ -79,28 +82,35 @@ public final class Json {
 
     /** Writes a {@link #line} and a line feed piece by piece. Escapes can make the line six times as large as the value. */
     public static void writeLine(Object value, Writer out) throws IOException {
-        MAPPER.writeValue(
-                new Writer() {
-                    @Override
-                    public void write(char[] chars, int offset, int length) throws IOException {
-                        out.write(Names.escapedJson(new String(chars, offset, length)));
-                    }
+        Writer escaping = new Writer() {
+            @Override
+            public void write(char[] chars, int offset, int length) throws IOException {
+                out.write(Names.escapedJson(new String(chars, offset, length)));
+            }
 
-                    @Override
-                    public void flush() {}
+            @Override
+            public void flush() {}
 
-                    @Override
-                    public void close() {}
-                },
-                value);
+            @Override
+            public void close() {}
+        };
+        try {
+            MAPPER.writeValue(escaping, value);
+        } catch (JacksonException e) {
+            // Jackson wraps a failure of the writer, in a type that depends on when it happens.
+            if (e.getCause() instanceof IOException failure) {
+                throw failure;
+            }
+            throw e;
+        }
         out.write('\n');
     }
 
     /** Formats a value as indented JSON. */
     public static String indented(Object value) {
         try {
-            return Names.escapedJson(MAPPER.writer(INDENTED).writeValueAsString(value));
-        } catch (JsonProcessingException e) {
+            return Names.escapedJson(MAPPER.writer().with(INDENTED).writeValueAsString(value));
+        } catch (JacksonException e) {
             throw new IllegalStateException("cannot write " + value.getClass() + " as JSON", e);
         }
     }
@@ -116,10 +126,12 @@ public final class Json {
 
     public static String yaml(Object value) {
         // The YAML mapper is created on demand, because it is rarely needed and costs start-up time.
-        YAMLMapper.Builder yaml = configure(YAMLMapper.builder())
-                .disable(YAMLGenerator.Feature.WRITE_DOC_START_MARKER)
-                .enable(YAMLGenerator.Feature.MINIMIZE_QUOTES)
-                .enable(YAMLGenerator.Feature.ALWAYS_QUOTE_NUMBERS_AS_STRINGS);
+        YAMLMapper.Builder yaml = configure(YAMLMapper.builder(YAMLFactory.builder()
+                        .stringQuotingChecker(new QuotingForYaml11())
+                        .build()))
+                .disable(YAMLWriteFeature.WRITE_DOC_START_MARKER)
+                .enable(YAMLWriteFeature.MINIMIZE_QUOTES)
+                .enable(YAMLWriteFeature.ALWAYS_QUOTE_NUMBERS_AS_STRINGS);
         return write(yaml.build(), value).stripTrailing();
     }
 
@@ -136,55 +148,64 @@ public final class Json {
      * dropped silently. String length is unlimited, because a string can hold a whole record.
      */
     private static final class Reading {
-        static final ObjectReader STRICT = new ObjectMapper(JsonFactory.builder()
+        static final ObjectReader STRICT = new JsonMapper(JsonFactory.builder()
                         .streamReadConstraints(StreamReadConstraints.builder()
                                 .maxStringLength(Integer.MAX_VALUE)
                                 .build())
                         .build())
                 .reader()
-                .with(
-                        DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY,
-                        DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+                .with(DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY);
     }
 
     /** Lazily holds the mapper for YAML streams, which is reused for all documents of a stream. */
     private static final class YamlDocuments {
         static final ObjectMapper MAPPER = configure(YAMLMapper.builder())
-                .disable(YAMLGenerator.Feature.SPLIT_LINES)
+                .disable(YAMLWriteFeature.SPLIT_LINES)
                 .build();
+    }
+
+    /** Also quotes what a parser of YAML 1.1 takes for a number, such as {@code 1_000} or {@code 0x1F}, or for a line break. */
+    private static final class QuotingForYaml11 extends StringQuotingChecker.Default {
+        private static final long serialVersionUID = 1L;
+        private static final Pattern NOT_PLAIN = Pattern.compile(
+                "^[+-]?(0[box][\\p{XDigit}_]+|[\\d.][\\d_]*+\\.?[\\d_]*+([eE][+-]?\\d+)?|\\.(?i:inf|nan))$|[\\x85\\u2028\\u2029]");
+
+        @Override
+        public boolean needToQuoteValue(String value) {
+            return super.needToQuoteValue(value) || NOT_PLAIN.matcher(value).find();
+        }
     }
 
     private static String write(ObjectMapper mapper, Object value) {
         try {
             return mapper.writeValueAsString(value);
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             throw new IllegalStateException("cannot write " + value.getClass(), e);
         }
     }
 
     private static <M extends ObjectMapper, B extends MapperBuilder<M, B>> B configure(B builder) {
-        return builder.addModule(new JavaTimeModule())
+        // Scripts and stored backups rely on Jackson 2's defaults, such as the order of fields and the names of enums.
+        return builder.configureForJackson2()
                 .addModule(new SimpleModule()
                         .addSerializer(Double.class, new ThreeDigits())
                         .addSerializer(double.class, new ThreeDigits()))
-                .addModule(new Jdk8Module())
                 .addModule(new SdkJsonModule())
-                .visibility(PropertyAccessor.IS_GETTER, JsonAutoDetect.Visibility.NONE)
-                .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+                .changeDefaultVisibility(
+                        visibility -> visibility.withIsGetterVisibility(JsonAutoDetect.Visibility.NONE))
+                .disable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS)
                 .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     }
 
     /** Rounds to three decimal places, because measured values are not more precise. */
     private static final class ThreeDigits extends StdSerializer<Double> {
-        private static final long serialVersionUID = 1L;
-
         ThreeDigits() {
             super(Double.class);
         }
 
         @Override
-        public void serialize(Double value, JsonGenerator out, SerializerProvider provider) throws IOException {
+        public void serialize(Double value, JsonGenerator out, SerializationContext context) {
             out.writeNumber(Math.round(value * 1e3) / 1e3);
         }
     }

@@ -2,27 +2,26 @@ package io.raftlog.tools.admin.output;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.BeanDescription;
-import com.fasterxml.jackson.databind.EnumNamingStrategies;
-import com.fasterxml.jackson.databind.JavaType;
-import com.fasterxml.jackson.databind.JsonSerializer;
-import com.fasterxml.jackson.databind.SerializationConfig;
-import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.annotation.EnumNaming;
-import com.fasterxml.jackson.databind.module.SimpleModule;
-import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
-import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import com.fasterxml.jackson.databind.util.NameTransformer;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.OffsetReset;
 import io.raftlog.client.admin.ReplicaMove;
 import io.raftlog.model.TopicPartition;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.EnumNamingStrategies;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.SerializationConfig;
+import tools.jackson.databind.SerializationContext;
+import tools.jackson.databind.ValueSerializer;
+import tools.jackson.databind.annotation.EnumNaming;
+import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.BeanPropertyWriter;
+import tools.jackson.databind.ser.ValueSerializerModifier;
+import tools.jackson.databind.util.NameTransformer;
 
 /**
  * A Jackson module that serializes the result types of the admin API, so that commands need no separate view classes. A
@@ -79,12 +78,12 @@ final class SdkJsonModule extends SimpleModule {
         setSerializerModifier(new DurationFields());
     }
 
-    private static final class DurationFields extends BeanSerializerModifier {
+    private static final class DurationFields extends ValueSerializerModifier {
         private static final long serialVersionUID = 1L;
 
         @Override
         public List<BeanPropertyWriter> changeProperties(
-                SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> properties) {
+                SerializationConfig config, BeanDescription.Supplier bean, List<BeanPropertyWriter> properties) {
             if (bean.getBeanClass().getPackageName().equals(Admin.class.getPackageName())) {
                 properties.replaceAll(property -> isDuration(property.getType()) ? inMillis(property) : property);
             }
@@ -97,9 +96,9 @@ final class SdkJsonModule extends SimpleModule {
 
         private static BeanPropertyWriter inMillis(BeanPropertyWriter property) {
             BeanPropertyWriter renamed = property.rename(NameTransformer.simpleTransformer("", "Ms"));
-            renamed.assignSerializer(new JsonSerializer<>() {
+            renamed.assignSerializer(new ValueSerializer<>() {
                 @Override
-                public void serialize(Object value, JsonGenerator out, SerializerProvider provider) throws IOException {
+                public void serialize(Object value, JsonGenerator out, SerializationContext context) {
                     Optional<?> duration = value instanceof Optional<?> optional ? optional : Optional.of(value);
                     if (duration.isPresent()) {
                         out.writeNumber(((Duration) duration.get()).toMillis());

@@ -1,6 +1,5 @@
 package io.raftlog.tools.admin.records;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.raftlog.client.Header;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.format.LineFormat;
@@ -13,10 +12,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Parses an output line of {@code consume -o jsonl} ({@link RecordPrinter.Envelope}) back into the original record.
@@ -80,8 +79,7 @@ public final class RecordLine {
     }
 
     private static void requireOnly(Set<String> known, JsonNode object) {
-        for (Iterator<String> names = object.fieldNames(); names.hasNext(); ) {
-            String name = names.next();
+        for (String name : object.propertyNames()) {
             if (!known.contains(name)) {
                 throw new IllegalArgumentException("has a field \"" + name + "\", which records do not have");
             }
@@ -98,7 +96,7 @@ public final class RecordLine {
         }
         String text = text(value, name);
         JsonNode encoding = object.get(name + "Encoding");
-        String encodingName = encoding == null ? "utf8" : encoding.asText();
+        String encodingName = encoding == null ? "utf8" : encoding.asString("");
         return switch (encodingName) {
             case "utf8" -> utf8(text, name);
             case "base64" -> Base64.getDecoder().decode(text);
@@ -116,10 +114,10 @@ public final class RecordLine {
     }
 
     private static String text(JsonNode value, String name) {
-        if (!value.isTextual()) {
+        if (!value.isString()) {
             throw new IllegalArgumentException("has a \"" + name + "\" that is not a string");
         }
-        return value.textValue();
+        return value.stringValue();
     }
 
     private static Integer partition(JsonNode record) {

@@ -2,9 +2,6 @@ package io.raftlog.tools.admin.schema;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.StreamWriteConstraints;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.Writer;
@@ -19,6 +16,10 @@ import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
 import org.apache.avro.io.BinaryDecoder;
 import org.apache.avro.io.DecoderFactory;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Converts Avro to plain JSON: a union is its value, bytes are Base64, and dates and timestamps are ISO 8601.
@@ -50,7 +51,7 @@ final class AvroDecoder implements JsonDecoder {
     @Override
     public void decode(byte[] bytes, int offset, Writer out) throws IOException {
         BinaryDecoder in = DecoderFactory.get().binaryDecoder(bytes, offset, bytes.length - offset, null);
-        JsonGenerator json = JSON.createGenerator(out);
+        JsonGenerator json = JSON.createGenerator(ObjectWriteContext.empty(), out);
         if (root.getType() == Schema.Type.BYTES) {
             // Serializers write this one schema without a length.
             json.writeBinary(read(in, bytes.length - offset));
@@ -68,7 +69,7 @@ final class AvroDecoder implements JsonDecoder {
             case RECORD -> {
                 json.writeStartObject();
                 for (Schema.Field field : schema.getFields()) {
-                    json.writeFieldName(field.name());
+                    json.writeName(field.name());
                     value(field.schema(), in, json);
                 }
                 json.writeEndObject();
@@ -102,14 +103,14 @@ final class AvroDecoder implements JsonDecoder {
         json.writeStartObject();
         for (long block = in.readMapStart(); block > 0; block = in.mapNext()) {
             for (long i = 0; i < block; i++) {
-                json.writeFieldName(string(in));
+                json.writeName(string(in));
                 value(values, in, json);
             }
         }
         json.writeEndObject();
     }
 
-    private static void integer(Schema schema, long value, JsonGenerator json) throws IOException {
+    private static void integer(Schema schema, long value, JsonGenerator json) {
         switch (schema.getLogicalType() == null ? "" : schema.getLogicalType().getName()) {
             case "date" -> json.writeString(LocalDate.ofEpochDay(value).toString());
             case "timestamp-millis" ->
@@ -122,7 +123,7 @@ final class AvroDecoder implements JsonDecoder {
         }
     }
 
-    private static void bytes(Schema schema, byte[] bytes, JsonGenerator json) throws IOException {
+    private static void bytes(Schema schema, byte[] bytes, JsonGenerator json) {
         if (schema.getLogicalType() instanceof LogicalTypes.Decimal decimal && bytes.length <= MAX_DECIMAL_BYTES) {
             json.writeNumber(new BigDecimal(new BigInteger(bytes), decimal.getScale()));
         } else {

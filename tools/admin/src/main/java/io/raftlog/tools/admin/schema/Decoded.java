@@ -2,6 +2,7 @@ package io.raftlog.tools.admin.schema;
 
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.format.RecordView;
+import tools.jackson.core.JacksonException;
 
 /**
  * A record as it is shown and filtered.
@@ -32,7 +33,9 @@ public record Decoded(RecordView record, Outcome outcome, String problem) {
     }
 
     static String reason(Throwable failure) {
-        String reason = failure.getMessage() == null ? failure.getClass().getSimpleName() : failure.getMessage();
+        // Jackson appends a line with a location, even if it has none.
+        String message = failure instanceof JacksonException json ? json.getOriginalMessage() : failure.getMessage();
+        String reason = message == null ? failure.getClass().getSimpleName() : message;
         return Names.escaped(reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH)));
     }
 }

@@ -2,8 +2,6 @@ package io.raftlog.tools.admin.schema;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.raftlog.tools.admin.schema.Decoded.Outcome;
@@ -21,6 +19,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Fetches schemas by their ids, and caches them. A record chooses only the id, and no redirect is followed, so no
@@ -41,7 +41,6 @@ final class SchemaRegistry {
     private static final int MAX_CACHED_BYTES = 2 * MAX_SCHEMA_BYTES;
 
     private static final int MIN_ENTRY_BYTES = 100;
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** A decoder, or why there is none. */
     record Lookup(@Nullable JsonDecoder decoder, Outcome outcome, String problem, int bytes, Instant expiry) {}
@@ -124,8 +123,8 @@ final class SchemaRegistry {
         }
 
         private JsonDecoder parse(JsonNode schema) throws IOException {
-            String text = schema.path("schema").asText();
-            String type = schema.path("schemaType").asText("AVRO");
+            String text = schema.path("schema").asString("");
+            String type = schema.path("schemaType").asString("AVRO");
             return switch (type) {
                 case "AVRO" -> new AvroDecoder(text, references.values());
                 case "PROTOBUF" -> new ProtobufDecoder(text, references);
@@ -136,16 +135,16 @@ final class SchemaRegistry {
 
         private void resolve(JsonNode schema) throws IOException {
             for (JsonNode reference : schema.path("references")) {
-                String subject = URLEncoder.encode(reference.path("subject").asText(), UTF_8)
+                String subject = URLEncoder.encode(reference.path("subject").asString(""), UTF_8)
                         .replace("+", "%20");
                 String path = "/subjects/" + subject + "/versions/"
-                        + reference.path("version").asInt();
+                        + reference.path("version").asInt(0);
                 if (visited.add(path)) {
                     JsonNode referenced = get(path);
                     resolve(referenced);
                     references.put(
-                            reference.path("name").asText(),
-                            referenced.path("schema").asText());
+                            reference.path("name").asString(""),
+                            referenced.path("schema").asString(""));
                 }
             }
         }
@@ -169,7 +168,7 @@ final class SchemaRegistry {
                 if (bytes > MAX_SCHEMA_BYTES) {
                     throw new IOException("schema " + id + " has more than " + MAX_SCHEMA_BYTES + " bytes");
                 }
-                return JSON.readTree(body);
+                return JsonMapper.shared().readTree(body);
             } finally {
                 http.disconnect();
             }

@@ -1,15 +1,18 @@
 package io.raftlog.tools.admin.search;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonPointer;
-import com.fasterxml.jackson.core.JsonToken;
 import io.raftlog.tools.admin.format.RecordView;
-import java.io.IOException;
+import io.raftlog.tools.admin.output.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonPointer;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * The part of a record that a term of a filter looks at. A field has no value if it is missing, and several if it is a
@@ -18,9 +21,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable.
  */
 interface RecordField {
-    /** Field names are not cached, because a record may have any number of them. Jackson limits the nesting depth. */
+    /** Field names are not cached, because a record may have any number of them. */
     JsonFactory JSON = JsonFactory.builder()
-            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNestingDepth(Json.MAX_RECORD_DEPTH)
+                    .build())
             .build();
 
     /** The key, the value, and the names and values of all headers. */
@@ -62,7 +68,8 @@ interface RecordField {
         if (json == null) {
             return Optional.empty();
         }
-        try (JsonParser parser = JSON.createParser(new String(json, StandardCharsets.UTF_8))) {
+        try (JsonParser parser =
+                JSON.createParser(ObjectReadContext.empty(), new String(json, StandardCharsets.UTF_8))) {
             parser.nextToken();
             for (JsonPointer rest = pointer; !rest.matches(); rest = rest.tail()) {
                 if (!enter(parser, rest)) {
@@ -71,16 +78,16 @@ interface RecordField {
             }
             JsonToken token = parser.currentToken();
             return token.isScalarValue()
-                    ? Optional.of(new Value(parser.getText(), token.isNumeric()))
+                    ? Optional.of(new Value(parser.getString(), token.isNumeric()))
                     : Optional.empty();
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             // A value that is not JSON has no fields.
             return Optional.empty();
         }
     }
 
     /** Moves from the start of an object or array to the child that the pointer's first segment names. */
-    private static boolean enter(JsonParser parser, JsonPointer pointer) throws IOException {
+    private static boolean enter(JsonParser parser, JsonPointer pointer) {
         boolean isObject = parser.isExpectedStartObjectToken();
         if (!isObject && !parser.isExpectedStartArrayToken()) {
             return false;

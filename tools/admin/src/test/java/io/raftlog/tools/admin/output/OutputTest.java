@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.PipedWriter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,48 @@ class OutputTest {
         assertThat(printed(OutputFormat.JSON, SAMPLE)).startsWith("{\n  \"name\": \"a\",\n");
         assertThat(printed(OutputFormat.YAML, SAMPLE))
                 .isEqualTo("name: a\ncount: 3\nat: 2026-01-01T00:00:00Z\nabsent: null\nnone: []\n");
+    }
+
+    @Test
+    void yamlQuotesTextThatWouldBeReadAsANumber() {
+        for (String text : List.of("7", "1.5", "1e3", "1_000", "0x1F", "0b1", "-.inf")) {
+            assertThat(Json.yaml(Map.of("a", text))).isEqualTo("a: \"" + text + "\"");
+        }
+        assertThat(Json.yaml(Map.of("a", "127.0.0.1"))).isEqualTo("a: 127.0.0.1");
+    }
+
+    private enum Color {
+        DARK_RED;
+
+        @Override
+        public String toString() {
+            return "dark red";
+        }
+    }
+
+    private record Stored(Color color, int added) {}
+
+    @Test
+    void anEnumIsWrittenAndReadByItsName() {
+        String line = Json.line(new Stored(Color.DARK_RED, 1));
+
+        assertThat(line).isEqualTo("{\"color\":\"DARK_RED\",\"added\":1}");
+        assertThat(Json.read(line.getBytes(UTF_8), Stored.class).color()).isEqualTo(Color.DARK_RED);
+    }
+
+    @Test
+    void aDocumentOfAnotherVersionMayLackFieldsOrHaveMore() {
+        assertThat(Json.read("{\"color\":\"DARK_RED\",\"later\":1}".getBytes(UTF_8), Stored.class))
+                .isEqualTo(new Stored(Color.DARK_RED, 0));
+    }
+
+    @Test
+    void aFailureToWriteALineIsAnIoException() {
+        for (String name : List.of("short", "longer than any buffer".repeat(10_000))) {
+            var sample = new Sample(name, 3, Instant.EPOCH, Optional.empty(), List.of());
+
+            assertThatThrownBy(() -> Json.writeLine(sample, new PipedWriter())).isInstanceOf(IOException.class);
+        }
     }
 
     @Test

@@ -92,10 +92,11 @@ class RecordLineProperties {
     void linesThatWouldLoseDataAreRefused() {
         assertRefused("{\"key\":\"a\"}", "has no \"value\"");
         assertRefused("{\"vlaue\":\"a\",\"value\":\"b\"}", "\"vlaue\"");
-        assertRefused("{\"value\":\"a\",\"value\":\"b\"}", "Duplicate field");
+        assertRefused("{\"value\":\"a\",\"value\":\"b\"}", "Duplicate property");
         assertRefused("{\"value\":\"a\"} {\"value\":\"b\"}", "is not JSON");
         assertRefused("{\"value\":{\"nested\":1}}", "not a string");
         assertRefused("{\"value\":\"\\ud800\"}", "unpaired surrogate");
+        assertRefused("{\"value\":\"a\",\"valueEncoding\":[]}", "not utf8 or base64");
         assertRefused("", "");
         assertThat(RecordLine.read("{\"value\":\"a\"}".getBytes(UTF_8), false).key())
                 .isNull();

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.util.JsonFormat;
 import com.sun.net.httpserver.HttpServer;
 import io.raftlog.protocol.v1.AlterTopicRequest;
@@ -35,6 +34,7 @@ import org.apache.avro.io.DecoderFactory;
 import org.apache.avro.io.EncoderFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.ObjectMapper;
 
 class RecordDecoderTest {
     private static final String ORDER = """
@@ -153,7 +153,10 @@ class RecordDecoderTest {
     void sizeAndDepthAreBounded() {
         register(3, "AVRO", "{\"type\": \"array\", \"items\": \"null\"}", Map.of());
 
-        assertThat(decode(3, "80897a00").problem()).as("a million nulls").contains("its JSON has more than");
+        assertThat(decode(3, "80897a00").problem())
+                .as("a million nulls")
+                .doesNotContain("location")
+                .contains("its JSON has more than");
         assertThat(decode(1, "02feffffff07").problem()).as("a string of 1 GiB").contains("exceeds the payload");
         assertThat(decode(1, "00020100000002".repeat(101)).problem()).containsAnyOf("depth", "its JSON has more than");
         assertThat(decode(2, "00".repeat(1_000)).problem()).contains("the limit for this heap");
@@ -175,6 +178,13 @@ class RecordDecoderTest {
                 .as("each schema and reference is fetched once")
                 .hasSize(4)
                 .containsOnly("Basic YTpi");
+    }
+
+    @Test
+    void aSchemaWithoutATypeIsAvro() {
+        responses.put("/schemas/ids/3", Map.of("schema", "\"int\""));
+
+        assertThat(json(3, "02")).isEqualTo("1");
     }
 
     @Test

@@ -111,6 +111,8 @@ class RecordFilterProperties {
         assertThat(matches("/n>0", record(null, "{\"n\":1e99999999999999}"))).isFalse();
         assertThat(matches("value>0", record(null, "9".repeat(1 << 20)))).isFalse();
         assertThat(matches("/1=1", record(null, "[".repeat(1 << 20)))).isFalse();
+        assertThat(matches("/1=1", record(null, "[".repeat(1_000) + "]".repeat(999) + ",1]")))
+                .isTrue();
         assertThat(matches("value~^(a+)+$", record(null, "a".repeat(10_000) + "b")))
                 .isFalse();
     }

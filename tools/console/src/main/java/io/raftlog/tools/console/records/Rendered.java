@@ -1,10 +1,8 @@
 package io.raftlog.tools.console.records;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
 import io.raftlog.protocol.Names;
+import io.raftlog.tools.admin.output.Json;
 import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -15,6 +13,11 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * A key, a value or a header's value, prepared for display as JSON, text or hex, whichever fits. JSON is split into
@@ -42,7 +45,10 @@ public record Rendered(Kind kind, List<Token> tokens, int size, boolean isCut) {
 
     /** Field names are not cached, because a record may have any number of them. */
     private static final JsonFactory JSON = JsonFactory.builder()
-            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNestingDepth(Json.MAX_RECORD_DEPTH)
+                    .build())
             .build();
 
     public enum Kind {
@@ -100,12 +106,13 @@ public record Rendered(Kind kind, List<Token> tokens, int size, boolean isCut) {
 
     /** Whether the bytes are one object or array. A bare number or string reads as well as text. */
     private static boolean isJson(byte[] bytes) {
-        try (JsonParser parser =
-                JSON.createParser(new InputStreamReader(new ByteArrayInputStream(bytes), StandardCharsets.UTF_8))) {
+        try (JsonParser parser = JSON.createParser(
+                ObjectReadContext.empty(),
+                new InputStreamReader(new ByteArrayInputStream(bytes), StandardCharsets.UTF_8))) {
             return parser.nextToken() != null
                     && parser.currentToken().isStructStart()
                     && parser.skipChildren().nextToken() == null;
-        } catch (IOException e) {
+        } catch (JacksonException e) {
             return false;
         }
     }
