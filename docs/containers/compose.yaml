@@ -2,7 +2,7 @@
 name: raftlog
 
 x-node: &node
-  image: raftlog:0.10.0
+  image: raftlog:0.11.0-SNAPSHOT
   restart: on-failure:5
   stop_grace_period: 60s
   mem_limit: 2g # The heap is a quarter of it.
@@ -24,7 +24,7 @@ x-environment: &environment
 services:
   # Creates the cluster's keys and the password of the user admin, once. A new volume at this path belongs to the nodes' user.
   keys:
-    image: raftlog:0.10.0
+    image: raftlog:0.11.0-SNAPSHOT
     volumes: [keys:/var/lib/raftlog]
     entrypoint: [sh, -euc]
     command:
