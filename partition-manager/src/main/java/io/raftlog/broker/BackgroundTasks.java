@@ -323,10 +323,7 @@ final class BackgroundTasks implements AutoCloseable {
             var now = new MetadataComparison.Observation(
                     voters,
                     others.stream().collect(Collectors.toMap(id -> id, liveness::metadataDigest)),
-                    // A node whose newest level is 1 runs 0.9.0. The level is 0 before its first heartbeat.
-                    others.stream()
-                            .filter(id -> !liveness.suspects(id) && liveness.newestLevel(id) != 1)
-                            .collect(Collectors.toSet()),
+                    others.stream().filter(id -> !liveness.suspects(id)).collect(Collectors.toSet()),
                     consensus.metadata().leaderId(),
                     images.index());
             boolean held = !comparison.isTrusted();
@@ -396,6 +393,8 @@ final class BackgroundTasks implements AutoCloseable {
                 role,
                 consensus.metadata(),
                 node.images(),
+                consensus.liveness()::suspects,
+                consensus.levels(),
                 MetadataGroup.TIMEOUT,
                 node.security()::startsEnforcing,
                 passwordFile.isPresent() ? Optional.of(FirstAdmin.command(passwordFile.get())) : Optional.empty());

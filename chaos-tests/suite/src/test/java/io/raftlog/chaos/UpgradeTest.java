@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ClusterDescription;
+import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.fault.FaultKind;
 import io.raftlog.fault.Testbed;
@@ -37,6 +38,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,8 +53,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The previous release founds a cluster. Under load, its nodes are upgraded to this build one by one, rolled back and upgraded again,
- * and then the cluster level rises. After each restart the cluster must be healthy, and its nodes must agree on changes of topics.
+ * A released version founds a cluster, whose nodes are upgraded to this build under load. After each restart the cluster must be
+ * healthy, and its nodes must agree on changes of topics.
  */
 class UpgradeTest {
     private static final long SEED = Long.getLong("raftlog.seed", System.nanoTime());
@@ -64,20 +67,21 @@ class UpgradeTest {
     /** The acknowledgements in one partition before each round of restarts. */
     private static final int ACKS_BEFORE = 30;
 
+    /** This release has cluster level 1, and this build does not run beside it. */
+    private static final String FIRST_RELEASE = "0.9.0";
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
-    private PreviousRelease previous;
     private LocalCluster cluster;
     private TopicChanges topics;
     private int restarts;
 
     @BeforeEach
-    void createCluster() throws Exception {
+    void createCluster() {
         cluster = LocalCluster.create(
                 folder.resolve("cluster"), LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()));
         topics = new TopicChanges(cluster.addresses());
-        previous = PreviousRelease.get();
     }
 
     @AfterEach
@@ -85,77 +89,190 @@ class UpgradeTest {
         cluster.stop();
     }
 
-    /** The SDK produces, consumes in a group and copies in transactions. Kafka's client adds transactional producers. */
-    @Slow("nine restarts under load, and the first time a build of the previous release")
+    @Slow("three restarts under load, and the first time a build of the previous release")
+    @Test
+    void thePreviousReleaseIsUpgradedNodeByNode() throws Exception {
+        rollUnderLoad(sdk(), 1);
+    }
+
+    @LongRunning("nine restarts under load")
     @Test
     void anUpgradeCanBeRolledBackUntilTheLevelIsRaised() throws Exception {
-        var kafka = new KafkaLibrary(cluster.kafkaServers(), "consumer");
-
-        upgradeWith(new RaftlogLibrary(cluster.clientConfig(), kafka.transactionalSenders(), ConsumerRacks.NONE));
+        upgradeRollBackAndUpgrade(sdk());
     }
 
-    @LongRunning("repeats the upgrade of CI with all workloads of Kafka's client")
+    @LongRunning("nine restarts under all workloads of Kafka's client")
     @Test
     void kafkaClientsLoseNothingInAnUpgrade() throws Exception {
-        upgradeWith(new KafkaLibrary(cluster.kafkaServers(), "consumer"));
+        upgradeRollBackAndUpgrade(kafka());
     }
 
-    private void upgradeWith(ClientLibrary clients) throws Exception {
-        Path report = folder.resolve("report");
+    @LongRunning("nine restarts under load, and the first time a build of 0.9.0")
+    @Test
+    void thePreviousReleaseIsUpgradedNodeByNodeAtLevel1() throws Exception {
+        startAllWith(PreviousRelease.of(FIRST_RELEASE));
+        cluster.stop();
+
+        upgradeRollBackAndUpgrade(sdk());
+    }
+
+    @LongRunning("a full stop and four kills under load, and the first time a build of 0.9.0")
+    @Test
+    void theFirstReleaseIsUpgradedWithAFullStop() throws Exception {
+        PreviousRelease first = PreviousRelease.of(FIRST_RELEASE);
+        Runnable fullStop = () -> {
+            topics.createAndAlter("before", 1);
+            restartAllWithThisBuild();
+            topics.createAndAlter("after", 1);
+            try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
+                NewTopic tiered = NewTopic.of("tiered").withConfig("remote.storage.enable", "true");
+                assertThatThrownBy(() -> client.admin().createTopic(tiered).get())
+                        .hasMessageContaining("RL-4017");
+            }
+            raiseLevelFrom(1);
+        };
         try (Testbed testbed = Testbed.of(cluster, SEED)) {
-            runOnAllNodes(Optional.of(previous.distribution()));
-            cluster.start();
-            testbed.setOtherVersion(previous.distribution(), this::afterRestart);
-            // The last fault keeps the load running at the new level, and makes a node recover from its formats.
-            PlannedFault rolling = fault(FaultKind.ROLLING);
-            List<PlannedFault> faults = List.of(rolling, rolling, rolling, fault(FaultKind.KILL));
-            VerifyPlan plan = VerifyPlan.scenario(WORKLOAD, Duration.ZERO, faults, report);
+            startAllWith(first);
 
-            VerifyResult result = Verification.run(testbed, clients, plan, step -> {});
+            verify(testbed, kafka(), planOf(List.of(fault(FaultKind.KILL))).followedBy(fullStop), 4);
 
-            assertThat(result.verdict())
-                    .as("see %s%n%s", report, Files.readString(report.resolve(ReportFolder.VERDICT)))
-                    .isEqualTo("valid");
-            assertThat(result.timeline()).hasSameSizeAs(faults).allMatch(VerifyResult.FaultResult::effective);
-            assertThePreviousReleaseIsRefused();
-            cluster.start();
-            assertThat(topics.awaitAgreement()).containsKeys("step-1", "step-" + restarts, "raised");
-            assertThat(readAll(clients)).isEqualTo(finalReadIn(report));
+            assertIsRefused(first);
+            restartAllWithThisBuild();
+            assertThat(topics.awaitAgreement()).containsKeys("before", "after", "raised");
+            assertThat(readAll(kafka())).isEqualTo(finalReadIn(report()));
         }
+    }
+
+    @LongRunning("restarts of node processes, and the first time a build of 0.9.0")
+    @Test
+    void aNodeRefusesToStartBesideTheFirstReleaseAndLosesNothing() throws Exception {
+        PreviousRelease first = PreviousRelease.of(FIRST_RELEASE);
+        try (Testbed testbed = Testbed.of(cluster, SEED)) {
+            startAllWith(first);
+            verify(testbed, kafka(), planOf(List.of(fault(FaultKind.KILL))), 1);
+            cluster.start();
+
+            cluster.run(1, Optional.empty());
+            assertThatThrownBy(() -> cluster.restart(1, TIMEOUT, ready -> {}))
+                    .isInstanceOf(LocalClusterException.class)
+                    .hasMessageContainingAll("RL-4017", "run raftlog 0.9.0", "stop all nodes");
+
+            startAllWith(first);
+            assertThat(readAll(kafka())).isEqualTo(finalReadIn(report()));
+            restartAllWithThisBuild();
+            assertThat(readAll(kafka())).isEqualTo(finalReadIn(report()));
+        }
+    }
+
+    /** The SDK produces, consumes in a group and copies in transactions. Kafka's client adds transactional producers. */
+    private ClientLibrary sdk() {
+        return new RaftlogLibrary(cluster.clientConfig(), kafka().transactionalSenders(), ConsumerRacks.NONE);
+    }
+
+    private KafkaLibrary kafka() {
+        return new KafkaLibrary(cluster.kafkaServers(), "consumer");
+    }
+
+    private void upgradeRollBackAndUpgrade(ClientLibrary clients) throws Exception {
+        // The kill keeps the load running at the new level, and makes a node recover from its formats.
+        int previousLevel = rollUnderLoad(clients, 3, fault(FaultKind.KILL));
+
+        if (previousLevel < Format.NEWEST_LEVEL) {
+            assertIsRefused(PreviousRelease.get());
+        }
+        restartAllWithThisBuild();
+        assertThat(topics.awaitAgreement()).containsKeys("step-1", "step-" + restarts, "raised");
+        assertThat(readAll(clients)).isEqualTo(finalReadIn(report()));
+    }
+
+    /**
+     * Starts the previous release, and returns the highest level that it supports. Each round switches the nodes one by one between it
+     * and this build. The level is raised after the last round.
+     */
+    private int rollUnderLoad(ClientLibrary clients, int rounds, PlannedFault... afterwards) throws Exception {
+        PreviousRelease previous = PreviousRelease.get();
+        try (Testbed testbed = Testbed.of(cluster, SEED)) {
+            NodeStatus before = startAllWith(previous);
+            testbed.setOtherVersion(previous.distribution(), node -> {
+                afterRestart(node, previous);
+                if (restarts == rounds * NODES) {
+                    raiseLevelFrom(before.clusterLevel());
+                }
+            });
+            List<PlannedFault> faults = new ArrayList<>(Collections.nCopies(rounds, fault(FaultKind.ROLLING)));
+            Collections.addAll(faults, afterwards);
+
+            verify(testbed, clients, planOf(faults), faults.size());
+            return before.newestLevel();
+        }
+    }
+
+    private void verify(Testbed testbed, ClientLibrary clients, VerifyPlan plan, int faults) throws Exception {
+        VerifyResult result = Verification.run(testbed, clients, plan, step -> {});
+
+        assertThat(result.verdict())
+                .as("see %s%n%s", report(), Files.readString(report().resolve(ReportFolder.VERDICT)))
+                .isEqualTo("valid");
+        assertThat(result.timeline()).hasSize(faults).allMatch(VerifyResult.FaultResult::effective);
+    }
+
+    private VerifyPlan planOf(List<PlannedFault> faults) {
+        return VerifyPlan.scenario(WORKLOAD, Duration.ZERO, faults, report());
+    }
+
+    private Path report() {
+        return folder.resolve("report");
     }
 
     private static PlannedFault fault(FaultKind kind) {
         return new PlannedFault(kind, FaultTarget.METADATA_LEADER, ACKS_BEFORE, Duration.ZERO, Duration.ZERO, SEED);
     }
 
-    private void afterRestart(int node) {
+    private void afterRestart(int node, PreviousRelease previous) {
         restarts++;
-        try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
-            Admin admin = client.admin();
-            topics.createAndAlter("step-" + restarts, node);
-            topics.awaitAgreement();
-            for (NodeStatus status : awaitHealth(admin)) {
-                assertThat(status.version().equals(previous.version()))
-                        .as("whether node %d runs %s", status.nodeId(), previous.version())
-                        .isEqualTo(!cluster.runsThisVersion(status.nodeId()));
-            }
-            if (restarts == 3 * NODES) {
-                raiseLevel(admin);
-            }
+        topics.createAndAlter("step-" + restarts, node);
+        topics.awaitAgreement();
+        for (NodeStatus status : awaitHealth()) {
+            assertThat(status.version().equals(previous.version()))
+                    .as("whether node %d runs %s", status.nodeId(), previous.version())
+                    .isEqualTo(!cluster.runsThisVersion(status.nodeId()));
         }
     }
 
-    private void raiseLevel(Admin admin) {
-        assertThat(awaitHealth(admin)).allMatch(node -> node.clusterLevel() < Format.NEWEST_LEVEL);
+    private void raiseLevelFrom(int level) {
+        assertThat(awaitHealth()).allMatch(node -> node.clusterLevel() == level);
 
-        eventually().until(() -> admin.raiseLevel().get(), level -> level == Format.NEWEST_LEVEL);
+        try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
+            eventually().until(() -> client.admin().raiseLevel().get(), raised -> raised == Format.NEWEST_LEVEL);
+        }
 
         topics.createAndAlter("raised", 1);
         topics.awaitAgreement();
-        assertThat(awaitHealth(admin)).allMatch(node -> node.clusterLevel() == Format.NEWEST_LEVEL);
+        assertThat(awaitHealth()).allMatch(node -> node.clusterLevel() == Format.NEWEST_LEVEL);
+    }
+
+    /** Starts the nodes that are stopped with this release, and returns the status of one. */
+    private NodeStatus startAllWith(PreviousRelease release) {
+        runOnAllNodes(Optional.of(release.distribution()));
+        cluster.start();
+        List<NodeStatus> nodes = awaitHealth();
+        assertThat(nodes).allMatch(node -> node.version().equals(release.version()));
+        return nodes.getFirst();
+    }
+
+    private void restartAllWithThisBuild() {
+        cluster.stop();
+        runOnAllNodes(Optional.empty());
+        cluster.start();
     }
 
     /** Waits as {@code raftlog cluster health --wait} does, and returns the status of each node. */
+    private List<NodeStatus> awaitHealth() {
+        try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig())) {
+            return awaitHealth(client.admin());
+        }
+    }
+
     private static List<NodeStatus> awaitHealth(Admin admin) {
         record Health(ClusterDescription cluster, HealthView view) {}
         Health health = eventually()
@@ -174,12 +291,11 @@ class UpgradeTest {
     }
 
     /** Rolls all nodes back, so that none could repair from another what the old version has damaged. */
-    private void assertThePreviousReleaseIsRefused() {
-        runOnAllNodes(Optional.of(previous.distribution()));
+    private void assertIsRefused(PreviousRelease release) {
+        runOnAllNodes(Optional.of(release.distribution()));
         assertThatThrownBy(() -> cluster.start(TIMEOUT, ready -> {}))
                 .isInstanceOf(LocalClusterException.class)
                 .hasMessageContaining("RL-4016");
-        runOnAllNodes(Optional.empty());
     }
 
     private void runOnAllNodes(Optional<Path> distribution) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.docs.OperationsClients.Loss;
+import io.raftlog.format.Format;
 import io.raftlog.release.PreviousRelease;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.Version;
@@ -108,8 +109,7 @@ class OperationsTest {
         load.startWithSdkOf(previous);
 
         for (MatchResult step : steps.subList(STEPS_BEFORE_CLIENTS, steps.size())) {
-            // The nodes of 0.9.0 may run a job again when its leader changes.
-            load.withLongJobs(() -> run(step, steps));
+            assertThat(load.withLongJobs(() -> run(step, steps))).doesNotHaveDuplicates();
             clients.check(step.group());
         }
         load.startWithThisSdk();
@@ -203,9 +203,12 @@ class OperationsTest {
             case "run the new version" -> assertRuns(machine, Version.current());
             case "runs the old version" ->
                 assertRuns(machine, PreviousRelease.get().version());
-            case "prints this" ->
-                assertThat(Repository.read(UPGRADE_PAGE))
-                        .containsIgnoringWhitespaces(hosts.run(machine, "raftlog cluster upgrade"));
+            case "lists both versions" ->
+                assertThat(hosts.run(machine, "raftlog cluster upgrade"))
+                        .containsPattern(
+                                "(?m)^2 +" + Pattern.quote(Version.current()) + " +" + Format.NEWEST_LEVEL + "$")
+                        .containsPattern(
+                                "(?m)^3 +" + Pattern.quote(PreviousRelease.get().version()) + " ");
             case "is upgraded again" -> {
                 hosts.run(machine, steps.get(STEPS_BEFORE_CLIENTS + 1).group(2));
                 assertRuns(machine, Version.current());

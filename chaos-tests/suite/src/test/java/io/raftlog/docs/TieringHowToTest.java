@@ -3,7 +3,6 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftlog.release.PreviousRelease;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -12,7 +11,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -20,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of the page on a cluster that 0.9.0 has founded. */
-@Slow("upgrades three nodes")
+/** Runs the commands of the page on a local cluster. */
+@Slow("node processes")
 class TieringHowToTest {
     static final String PAGE = "docs/how-to/tiering.md";
 
@@ -44,7 +42,7 @@ class TieringHowToTest {
     private Path folder;
 
     @Test
-    void anUpgradedClusterTiersATopicAndRestoresItAfterItsDeletion() throws Exception {
+    void aClusterTiersATopicAndRestoresItAfterItsDeletion() throws Exception {
         List<String> blocks = BLOCK.matcher(Repository.read(PAGE))
                 .results()
                 .map(block -> block.group(1))
@@ -52,17 +50,8 @@ class TieringHowToTest {
         assertThat(blocks).hasSize(3);
         LocalCluster cluster = LocalCluster.create(
                 folder.resolve(".raftlog/local"), LocalCluster.Layout.DEFAULT.withFirstPort(TestPorts.nextCluster()));
-        Optional<Path> previous = Optional.of(PreviousRelease.get().distribution());
         try {
-            cluster.nodes().forEach(node -> cluster.run(node.id(), previous));
             cluster.start();
-            cluster.stop();
-            cluster.nodes().forEach(node -> cluster.run(node.id(), Optional.empty()));
-            cluster.start();
-            assertThat(run("! raftlog topic create early -c remote.storage.enable=true"))
-                    .contains("cluster upgrade");
-            run("raftlog cluster upgrade --apply --yes");
-
             run(blocks.get(0));
             await().atMost(DEADLINE)
                     .until(() -> cluster.nodes().stream().allMatch(node -> segmentsIn(node.data()) <= 2));

@@ -34,7 +34,7 @@ public final class MetadataComparison {
      *
      * @param voters of the metadata group; empty if unknown
      * @param digests the latest digest of each other voter that has reported one
-     * @param reporting the other voters that can be expected to report: they run, and their version has digests
+     * @param reporting the other voters that run, and so can be expected to report
      * @param leaderId of the metadata group; 0 if unknown
      * @param appliedIndex the last entry that this node has applied
      */

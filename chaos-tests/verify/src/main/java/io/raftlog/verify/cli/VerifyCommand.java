@@ -148,8 +148,8 @@ public final class VerifyCommand extends Subcommand {
             names = "--upgrade-from",
             paramLabel = "DIST",
             description =
-                    "Instead of faults: start the nodes with the raftlog in this directory, do a rolling upgrade to"
-                            + " this version, roll back, and upgrade again.")
+                    "Instead of faults: start the nodes with the raftlog in this directory, 0.10.0 or later, do a rolling"
+                            + " upgrade to this version, roll back, and upgrade again.")
     @Nullable
     Path upgradeFrom;
 

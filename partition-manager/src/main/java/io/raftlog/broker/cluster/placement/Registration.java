@@ -1,6 +1,7 @@
 package io.raftlog.broker.cluster.placement;
 
 import io.raftlog.broker.cluster.MetadataGroup;
+import io.raftlog.broker.cluster.NodeLevels;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.Commands;
@@ -15,6 +16,7 @@ import io.raftlog.raft.RaftMember;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +24,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +46,8 @@ public final class Registration {
     private final MetadataRole role;
     private final MetadataGroup group;
     private final LatestMetadata images;
+    private final IntPredicate suspects;
+    private final NodeLevels levels;
     private final Duration timeout;
     private final BooleanSupplier startsEnforcing;
     private final Optional<Command> firstAdmin;
@@ -53,6 +58,7 @@ public final class Registration {
     /**
      * @param previousRack a rack that the node may leave; empty for none
      * @param replica this node's replica of the metadata group, which the registration opens if necessary
+     * @param suspects whether the failure detector suspects a node
      * @param startsEnforcing whether the cluster starts in the mode {@code enforce} if no node has registered yet
      * @param firstAdmin creates a user before this node serves, if the cluster has never had one
      */
@@ -64,6 +70,8 @@ public final class Registration {
             MetadataRole role,
             MetadataGroup group,
             LatestMetadata images,
+            IntPredicate suspects,
+            NodeLevels levels,
             Duration timeout,
             BooleanSupplier startsEnforcing,
             Optional<Command> firstAdmin) {
@@ -74,6 +82,8 @@ public final class Registration {
         this.role = role;
         this.group = group;
         this.images = images;
+        this.suspects = suspects;
+        this.levels = levels;
         this.timeout = timeout;
         this.startsEnforcing = startsEnforcing;
         this.firstAdmin = firstAdmin;
@@ -184,6 +194,9 @@ public final class Registration {
 
     private void catchUp(long version) throws InterruptedException, ExecutionException, TimeoutException {
         MetadataImage image = await(version);
+        if (image.level() == 1 && !checkVersionsOfPeers(image)) {
+            return;
+        }
         if (firstAdmin.isPresent() && !image.access().hadUsers()) {
             MetadataReply reply = propose(firstAdmin.get());
             if (reply instanceof MetadataReply.Refused refused) {
@@ -195,6 +208,25 @@ public final class Registration {
         }
         LOG.info("node {} is registered and knows the metadata up to version {}", node.nodeId(), version);
         outcome.complete(null);
+    }
+
+    /**
+     * Refuses this node if a running one supports only level 1, as 0.9.0 does. Returns whether the node may start, which is known once
+     * each running node has sent a heartbeat.
+     */
+    private boolean checkVersionsOfPeers(MetadataImage image) {
+        Set<Integer> nodes = image.nodes().keySet();
+        List<Integer> tooOld =
+                nodes.stream().filter(id -> levels.newest().applyAsInt(id) == 1).toList();
+        if (!tooOld.isEmpty()) {
+            refused(new Refusal(
+                    ErrorCode.LEVEL_TOO_LOW,
+                    "nodes " + tooOld + " run raftlog 0.9.0, beside which this version does not run. Nothing is lost",
+                    "stop all nodes, and then start them with this version; or upgrade node by node to 0.10.0 first."
+                            + " See docs/how-to/upgrade.md"));
+            return false;
+        }
+        return nodes.stream().allMatch(id -> levels.newest().applyAsInt(id) > 1 || suspects.test(id));
     }
 
     private MetadataImage await(long version) throws InterruptedException, ExecutionException, TimeoutException {
