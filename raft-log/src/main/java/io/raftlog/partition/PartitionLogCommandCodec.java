@@ -267,7 +267,7 @@ final class PartitionLogCommandCodec {
         }
     }
 
-    /** The nodes of 0.9.0 ignore the fields that they do not know, so all nodes must in a command of their version. */
+    /** Every release ignores the fields of level 2 in a command of version 1, so replicas would diverge if one read them. */
     private static QueueChanges withoutLevel2(QueueChanges changes) {
         QueueChanges.Builder known = changes.toBuilder();
         known.getChangesBuilderList()

@@ -114,7 +114,7 @@ public final class CallerView {
         }
         Map<String, String> shown = new HashMap<>(topic.getEffectiveConfigsMap());
         shown.keySet().retainAll(CLIENT_CONFIGS);
-        // The empty value tells a topic that is no mirror from one whose setting a node of 0.9.0 hides.
+        // The commands and the console of 0.10.0 take a missing key for a hidden setting, and then fail.
         shown.putIfAbsent(TopicConfigs.MIRROR_SOURCE, "");
         return topic.toBuilder()
                 .clearConfigs()

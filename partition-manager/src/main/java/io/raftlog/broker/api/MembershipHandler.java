@@ -55,9 +55,6 @@ import java.util.function.IntFunction;
 public final class MembershipHandler {
     private static final Duration MAX_MAINTENANCE = Duration.ofDays(30);
 
-    /** From this cluster level on, every leader verifies its log when a retired copy waits for that. */
-    private static final int VERIFICATION_LEVEL = 2;
-
     private final MetadataAccess metadata;
     private final NodeLevels levels;
     private final Function<MetadataImage, CompletableFuture<PlanInputs>> planInputs;
@@ -189,8 +186,7 @@ public final class MembershipHandler {
      */
     private CompletableFuture<Void> requireNoLastCopy(int nodeId, PlanInputs inputs) {
         return metadata.freshImage().thenCompose(image -> {
-            if (image.level() < VERIFICATION_LEVEL
-                    || image.node(nodeId).isEmpty()
+            if (image.node(nodeId).isEmpty()
                     || image.replicasOn(nodeId) > 0
                     || inputs.silent().contains(nodeId)) {
                 return CompletableFuture.completedFuture(null);

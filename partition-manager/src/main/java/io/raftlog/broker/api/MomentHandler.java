@@ -8,7 +8,6 @@ import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
-import io.raftlog.metadata.Commands;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.PartitionId;
@@ -45,9 +44,6 @@ public final class MomentHandler {
     private static final PeerPort.Method<HoldTransactionsRequest, HoldTransactionsResponse> HOLD =
             new PeerPort.Method<>(
                     "hold-transactions", HoldTransactionsRequest.parser(), HoldTransactionsResponse.parser());
-
-    /** The cluster level at which all nodes serve the calls of this class. */
-    private static final int LEVEL = 2;
 
     private static final Duration MAX_HOLD = Duration.ofSeconds(1);
 
@@ -108,7 +104,6 @@ public final class MomentHandler {
     public CompletableFuture<TakeMomentResponse> take(TakeMomentRequest request, CallerView view) {
         transactions.requireCoordinator();
         MetadataImage image = metadata.image();
-        RequestException.throwIfPresent(Commands.checkLevel(LEVEL, image.level()));
         if (request.getGroupIdsCount() > MAX_GROUPS) {
             throw RequestException.invalid("more than " + MAX_GROUPS + " groups in one request");
         }

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A {@link ChecksummedFile} with a copy beside it, for content that a node can neither rebuild nor start without. The original
- * counts while it is intact, because 0.9.0 writes no copy.
+ * counts while it is intact, because it is written first.
  *
  * <p>Callers must serialize all calls.
  */

@@ -187,7 +187,7 @@ final class RetiredCopies {
                         ErrorCode.RETIRED_COPY_KEPT,
                         "node " + nodeId + " has kept the files of a former replica for over an hour: " + overdue.get(0)
                                 + (overdue.size() > 1 ? " and " + (overdue.size() - 1) + " more" : ""),
-                        "they are deleted once the partition's leader runs 0.10.0 or later, and has verified its own files and those in the bucket",
+                        "they are deleted once the partition's leader has verified its own files and those in the bucket",
                         Severity.WARNING));
     }
 

@@ -575,7 +575,7 @@ public final class LedQueue {
                     return first;
                 }
                 at = first + count;
-                // The nodes of level 1 would drop the flag.
+                // A command of level 1 loses the flag when it is applied.
                 deliver(first, at, progress.delivered(demand.worker().sessionBound() && !state.isLevel1()));
                 wanted -= count;
                 room -= count;

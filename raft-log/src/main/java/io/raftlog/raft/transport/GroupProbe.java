@@ -15,7 +15,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 final class GroupProbe {
     private static final int GROUP_ID_BYTES = 2 * Long.BYTES;
 
-    /** The response is one byte, an index into this list. 0.9.0 takes the last for no response. */
+    /** The response is one byte, an index into this list. */
     private static final List<RemoteGroupState> STATES =
             List.of(RemoteGroupState.ABSENT, RemoteGroupState.EMPTY, RemoteGroupState.WRITTEN, RemoteGroupState.CLOSED);
 

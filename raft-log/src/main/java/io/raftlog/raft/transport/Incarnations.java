@@ -12,8 +12,7 @@ import java.util.function.IntFunction;
  * the address can decide: a node is the process that responds at its Raft address. Each process has a random
  * <i>incarnation</i>. When a caller names a new one, this node asks the process at that node's address for its own.
  *
- * <p>An incarnation travels as the call id of an {@link FrameKind#IDENTIFY} frame. 0.9.0 only echoes that id, and would refuse a
- * further field in the {@link Handshake}.
+ * <p>An incarnation travels as the call id of an {@link FrameKind#IDENTIFY} frame.
  *
  * <p>Thread-safe.
  */
@@ -52,7 +51,7 @@ final class Incarnations {
             return Optional.empty();
         }
         Optional<NodeAddress> rival = holders.apply(nodeId)
-                .filter(holder -> holder.incarnation() >= MIN && holder.incarnation() != claimed)
+                .filter(holder -> holder.incarnation() != claimed)
                 .map(Holder::address);
         if (rival.isEmpty()) {
             admitted.put(nodeId, claimed);

@@ -78,7 +78,6 @@ public final class VoterQueries {
         return ownView(image, caller)
                 .orElseGet(() -> group.known().view().toBuilder().clearSettled().clearWanted())
                 .setVersion(image.version())
-                .setNodeCount(image.nodes().size())
                 .setRemoved(image.membership().removed().containsKey(caller))
                 .build();
     }
