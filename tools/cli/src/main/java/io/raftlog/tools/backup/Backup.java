@@ -7,14 +7,12 @@ import io.raftlog.client.error.RaftlogException;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.GroupOffset;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import io.raftlog.tools.mirror.AccessCopy;
-import io.raftlog.tools.mirror.GroupSync;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Span;
 import io.raftlog.tools.mirror.TopicSettings;
@@ -197,11 +195,7 @@ public final class Backup {
                                         .toString());
                     }
                 } catch (RaftlogException e) {
-                    if (GroupSync.isUnsupported(e)) {
-                        listener.warn("queue " + Names.printable(queue.groupId())
-                                + " is saved by its oldest unfinished jobs alone, because a node is not upgraded yet");
-                        break;
-                    } else if (e.code() != ErrorCode.UNKNOWN_TOPIC && e.code() != ErrorCode.UNKNOWN_GROUP) {
+                    if (e.code() != ErrorCode.UNKNOWN_TOPIC && e.code() != ErrorCode.UNKNOWN_GROUP) {
                         throw e;
                     }
                 }

@@ -118,18 +118,16 @@ public final class GroupSync {
                         .toList(),
                 MAX_IMPORTS_IN_FLIGHT,
                 state -> copies.importQueue(queue, state.getKey(), state.getValue())
-                        // A target that is being upgraded follows the start offsets alone.
-                        .exceptionallyCompose(failure -> isUnsupported(failure)
+                        // A target at cluster level 1 follows the start offsets alone.
+                        .exceptionallyCompose(failure -> isLevelTooLow(failure)
                                 ? copies.commitQueue(
                                         queue, List.of(Objects.requireNonNull(offsets.get(state.getKey()))))
                                 : CompletableFuture.failedFuture(failure))
                         .thenApply(done -> true));
     }
 
-    /** Whether a request has failed because the cluster is older than it. */
-    public static boolean isUnsupported(Throwable failure) {
-        return Futures.cause(failure) instanceof RaftlogException refused
-                && (refused.code() == ErrorCode.LEVEL_TOO_LOW || refused.code() == ErrorCode.INVALID_REQUEST);
+    static boolean isLevelTooLow(Throwable failure) {
+        return Futures.cause(failure) instanceof RaftlogException refused && refused.code() == ErrorCode.LEVEL_TOO_LOW;
     }
 
     /** Returns a line for each queue whose finished or dead records are not copied, so that they would run again on the target. */

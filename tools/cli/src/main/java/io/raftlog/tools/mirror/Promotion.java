@@ -2,8 +2,6 @@ package io.raftlog.tools.mirror;
 
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.TopicChange;
-import io.raftlog.client.error.RaftlogException;
-import io.raftlog.common.Futures;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
@@ -136,7 +134,8 @@ public final class Promotion {
             return topics.getOrDefault(topic, Optional.empty())
                     .map(promoted -> target.alterTopic(
                                     change.withConfig(TopicConfigs.MIRROR_PROMOTED, promoted.value()))
-                            .exceptionallyCompose(failure -> isUnknownSetting(failure)
+                            // Cluster level 1 lacks that setting, and must be promoted too.
+                            .exceptionallyCompose(failure -> GroupSync.isLevelTooLow(failure)
                                     ? target.alterTopic(change)
                                     : CompletableFuture.failedFuture(failure)))
                     .orElseGet(() -> target.alterTopic(change));
@@ -148,11 +147,5 @@ public final class Promotion {
             listener.warn("these nodes have older metadata, and may still refuse producers: " + Mirror.names(behind)
                     + "; see:  raftlog cluster health");
         }
-    }
-
-    /** A cluster that is being upgraded must be promoted too. */
-    private static boolean isUnknownSetting(Throwable failure) {
-        return Futures.cause(failure) instanceof RaftlogException refused
-                && (refused.code() == ErrorCode.LEVEL_TOO_LOW || refused.code() == ErrorCode.INVALID_CONFIG);
     }
 }

@@ -9,6 +9,7 @@ import io.raftlog.client.error.RaftlogException;
 import io.raftlog.common.Futures;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ErrorCode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -121,7 +122,7 @@ public final class RaftlogSource implements Source {
                                                     "",
                                                     Optional.of(state),
                                                     each.getValue().unfinished()));
-                                } else if (!GroupSync.isUnsupported(failure)) {
+                                } else {
                                     offsets.remove(name);
                                 }
                                 return true;
@@ -157,7 +158,8 @@ public final class RaftlogSource implements Source {
         try {
             moment = Workers.await(copies.takeMoment(List.copyOf(names.keySet()), groups));
         } catch (RaftlogException e) {
-            if (GroupSync.isUnsupported(e)) {
+            // Nodes of 0.10.0 take no moment at cluster level 1, and no node takes one of too many groups.
+            if (e.code() == ErrorCode.LEVEL_TOO_LOW || e.code() == ErrorCode.INVALID_REQUEST) {
                 return Optional.empty();
             }
             throw e;

@@ -2,7 +2,7 @@
 rule_files: [rules.yml]
 evaluation_interval: 1m
 tests:
-# A burst that a stuck member never reads, also on a node of 0.9.0; and one stuck partition among busy ones.
+# A burst that a stuck member never reads, also if its oldest record is unreadable; and one stuck partition among busy ones.
 - interval: 1m
   input_series:
   - {series: 'raftlog_metadata_leader{cluster="c",job="raftlog",instance="n1",node="1"}', values: '1x60'}
@@ -10,9 +10,8 @@ tests:
   - {series: 'raftlog_group_lag_records{cluster="c",job="raftlog",instance="n1",node="1",group="stuck",topic="t"}', values: '0 500000 1000000x58'}
   - {series: 'raftlog_group_lag_seconds{cluster="c",job="raftlog",instance="n1",node="1",group="stuck",topic="t"}', values: '0 60 120x58'}
   - {series: 'raftlog_group_oldest_offset{cluster="c",job="raftlog",instance="n1",node="1",group="stuck",topic="t"}', values: '_ 0x59'}
-  - {series: 'raftlog_group_active{cluster="c",job="raftlog",instance="n1",node="1",group="old"}', values: '1x60'}
-  - {series: 'raftlog_group_lag_records{cluster="c",job="raftlog",instance="n1",node="1",group="old",topic="t"}', values: '0 500000 1000000x58'}
-  - {series: 'raftlog_group_lag_seconds{cluster="c",job="raftlog",instance="n1",node="1",group="old",topic="t"}', values: '0 60 120x58'}
+  - {series: 'raftlog_group_active{cluster="c",job="raftlog",instance="n1",node="1",group="unreadable"}', values: '1x60'}
+  - {series: 'raftlog_group_lag_records{cluster="c",job="raftlog",instance="n1",node="1",group="unreadable",topic="t"}', values: '0 500000 1000000x58'}
   - {series: 'raftlog_group_active{cluster="c",job="raftlog",instance="n1",node="1",group="partly"}', values: '1x60'}
   - {series: 'raftlog_group_lag_records{cluster="c",job="raftlog",instance="n1",node="1",group="partly",topic="t"}', values: '900-1x30 0x30'}
   - {series: 'raftlog_group_lag_seconds{cluster="c",job="raftlog",instance="n1",node="1",group="partly",topic="t"}', values: '10x30 0x30'}

@@ -31,13 +31,11 @@ record DeadRecordCalls(ClusterRouter router, String queue) {
                                     id, QueuesGrpc.getListDeadRecordsMethod(), request.build(), Function.identity())
                             .thenApply(response -> {
                                 response.getRangesList().stream()
-                                        // A node of 0.9.0 lists all ranges, whatever the request says.
-                                        .filter(range -> range.getEndOffset() > from)
                                         .limit(maxRanges - found.size())
                                         .forEach(range -> found.add(new DeadRecords(
                                                 partition,
                                                 id.topicId(),
-                                                Math.max(from, range.getFirstOffset()),
+                                                range.getFirstOffset(),
                                                 range.getEndOffset(),
                                                 range.getDeliveries(),
                                                 range.getRejected())));

@@ -18,7 +18,6 @@ import io.raftlog.client.admin.Security;
 import io.raftlog.client.admin.SecurityStatus;
 import io.raftlog.client.admin.User;
 import io.raftlog.client.admin.UserListing;
-import io.raftlog.client.internal.routing.CallFailedException;
 import io.raftlog.client.internal.routing.ClusterRouter;
 import io.raftlog.client.internal.routing.Failures;
 import io.raftlog.model.Acl;
@@ -28,7 +27,6 @@ import io.raftlog.model.QuotaEntity;
 import io.raftlog.model.ScramCredential;
 import io.raftlog.model.ScramMechanism;
 import io.raftlog.model.SecurityMode;
-import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.AlterAclsRequest;
 import io.raftlog.protocol.v1.AlterQuotaRequest;
@@ -231,19 +229,8 @@ final class RoutedSecurity implements Security {
         permission.name().ifPresent(request::setResourceName);
         return Failures.forApplications(
                 router.change(SecurityGrpc.getCheckAccessMethod(), request.build())
-                        .thenApply(response -> !response.getDenied())
-                        .exceptionallyCompose(this::allowsOnOldNode),
+                        .thenApply(response -> !response.getDenied()),
                 callbacks);
-    }
-
-    /** A node of 0.9.0 answers with a denial. It cannot check transactional ids, so only an unrestricted client has those. */
-    private CompletableFuture<Boolean> allowsOnOldNode(Throwable thrown) {
-        if (CallFailedException.isDenial(thrown)) {
-            return CompletableFuture.completedFuture(false);
-        }
-        return CallFailedException.failureOf(thrown).code() == ErrorCode.INVALID_REQUEST
-                ? whoAmI().thenApply(me -> me.superuser() || me.mode() != SecurityMode.ENFORCE)
-                : CompletableFuture.failedFuture(thrown);
     }
 
     @Override

@@ -1,11 +1,9 @@
 package io.raftlog.tools.admin.topic;
 
-import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.metadata.TopicConfigs;
-import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.MirrorLag;
 import io.raftlog.model.MirrorReport;
 import io.raftlog.model.PartitionId;
@@ -30,20 +28,9 @@ public final class MirrorStatus {
 
     /**
      * Returns the lag of the mirrors among these topics, in their order. It sends no request if there are none. It fails with
-     * {@code NOT_AUTHORIZED} if the user may not see which topics are mirrors, or the mirror's reports.
+     * {@code NOT_AUTHORIZED} if the user may not see the mirror's reports.
      */
     public static CompletableFuture<List<MirrorLag>> of(Admin admin, List<Topic> topics, InstantSource clock) {
-        // A node of 0.9.0 hides the source with the other settings.
-        return topics.stream()
-                .filter(topic ->
-                        topic.hidesConfigs() && !topic.effectiveConfigs().containsKey(TopicConfigs.MIRROR_SOURCE))
-                .findFirst()
-                .map(topic -> admin.security().check(AccessCheck.onTopic(Operation.DESCRIBE_CONFIGS, topic.name())))
-                .orElseGet(() -> CompletableFuture.completedFuture(null))
-                .thenCompose(allowed -> lags(admin, topics, clock));
-    }
-
-    private static CompletableFuture<List<MirrorLag>> lags(Admin admin, List<Topic> topics, InstantSource clock) {
         List<Topic> mirrored =
                 topics.stream().filter(topic -> !sourceOf(topic).isEmpty()).toList();
         if (mirrored.isEmpty()) {

@@ -123,8 +123,8 @@ groups:
     for: 10m
     labels: {severity: warning}
     annotations: {summary: "{{ $labels.group }} is {{ $value }} s behind on {{ $labels.topic }}", run: "raftlog group describe {{ $labels.group }}"}
-  # The time lag ends at the newest record, so it does not grow in a quiet topic. That of a queue does. Nodes of 0.9.0 report no
-  # oldest offset, and there a constant lag stands for it.
+  # The time lag ends at the newest record, so it does not grow in a quiet topic. That of a queue does. If the oldest record
+  # cannot be read, its offset is not reported, and a constant lag stands for it.
   - alert: RaftlogGroupStalled
     expr: >-
       max by (cluster, group, topic) (raftlog:cluster{metric="group_lag_records"}) > 0
