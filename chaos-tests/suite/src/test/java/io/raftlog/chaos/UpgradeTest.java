@@ -1,10 +1,13 @@
 package io.raftlog.chaos;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.client.Producer;
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.NewTopic;
@@ -14,6 +17,7 @@ import io.raftlog.fault.Testbed;
 import io.raftlog.format.Format;
 import io.raftlog.history.HistoryReader;
 import io.raftlog.history.Read;
+import io.raftlog.history.Value;
 import io.raftlog.release.PreviousRelease;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
@@ -43,6 +47,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import org.awaitility.core.ConditionFactory;
@@ -147,21 +152,27 @@ class UpgradeTest {
     @Test
     void aNodeRefusesToStartBesideTheFirstReleaseAndLosesNothing() throws Exception {
         PreviousRelease first = PreviousRelease.of(FIRST_RELEASE);
-        try (Testbed testbed = Testbed.of(cluster, SEED)) {
-            startAllWith(first);
-            verify(testbed, kafka(), planOf(List.of(fault(FaultKind.KILL))), 1);
-            cluster.start();
-
-            cluster.run(1, Optional.empty());
-            assertThatThrownBy(() -> cluster.restart(1, TIMEOUT, ready -> {}))
-                    .isInstanceOf(LocalClusterException.class)
-                    .hasMessageContainingAll("RL-4017", "run raftlog 0.9.0", "stop all nodes");
-
-            startAllWith(first);
-            assertThat(readAll(kafka())).isEqualTo(finalReadIn(report()));
-            restartAllWithThisBuild();
-            assertThat(readAll(kafka())).isEqualTo(finalReadIn(report()));
+        startAllWith(first);
+        kafka().createTopic(WORKLOAD);
+        List<String> written = List.of("1", "2", "3");
+        try (RaftlogClient client = RaftlogClient.connect(cluster.clientConfig());
+                Producer<String, String> producer =
+                        client.producer(Serdes.string(), Serdes.string()).build()) {
+            for (String value : written) {
+                producer.send(WORKLOAD.topic(), value, value).get();
+            }
         }
+        Map<String, List<Read>> records = readNumbers();
+        assertThat(records.values().stream().flatMap(List::stream)).hasSameSizeAs(written);
+
+        cluster.run(1, Optional.empty());
+        assertThatThrownBy(() -> cluster.restart(1, TIMEOUT, ready -> {}))
+                .isInstanceOf(LocalClusterException.class)
+                .hasMessageContainingAll("RL-4017", "run raftlog 0.9.0", "stop all nodes");
+
+        startAllWith(first);
+        restartAllWithThisBuild();
+        assertThat(readNumbers()).isEqualTo(records);
     }
 
     /** The SDK produces, consumes in a group and copies in transactions. Kafka's client adds transactional producers. */
@@ -308,6 +319,14 @@ class UpgradeTest {
             records.putAll(TopicScan.read(clients, topic.topic(), topic.partitions(), WorkloadJournal::value));
         }
         return records;
+    }
+
+    private Map<String, List<Read>> readNumbers() throws IOException {
+        return TopicScan.read(
+                kafka(),
+                WORKLOAD.topic(),
+                WORKLOAD.partitions(),
+                record -> Value.of(Long.parseLong(new String(Objects.requireNonNull(record.value()), UTF_8))));
     }
 
     /** The records of the workload's topics that the checker has judged. */

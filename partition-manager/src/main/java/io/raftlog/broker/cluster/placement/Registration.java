@@ -221,9 +221,10 @@ public final class Registration {
         if (!tooOld.isEmpty()) {
             refused(new Refusal(
                     ErrorCode.LEVEL_TOO_LOW,
-                    "nodes " + tooOld + " run raftlog 0.9.0, beside which this version does not run. Nothing is lost",
-                    "stop all nodes, and then start them with this version; or upgrade node by node to 0.10.0 first."
-                            + " See docs/how-to/upgrade.md"));
+                    // The way out is in the message, because the node's log has no hints.
+                    "nodes " + tooOld + " run raftlog 0.9.0, beside which this version does not run; stop all nodes and"
+                            + " then start them with this version, or upgrade node by node to 0.10.0 first",
+                    "nothing is lost; see docs/how-to/upgrade.md"));
             return false;
         }
         return nodes.stream().allMatch(id -> levels.newest().applyAsInt(id) > 1 || suspects.test(id));
