@@ -51,7 +51,7 @@
     <grpc.version>1.86.0</grpc.version>
     <netty.version>4.2.22.Final</netty.version>
     <protobuf.version>4.37.1</protobuf.version>
-    <kafka.version>4.3.2</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <aws.version>2.61.10</aws.version>
     <!-- The latest version for which the jar with all dependencies resolves. -->

@@ -109,6 +109,32 @@ class KafkaProtocolTest {
     }
 
     @Test
+    void aClientThatExpectsAnotherNodeOrClusterMustBootstrapAgain() throws Exception {
+        String cluster;
+        try (RawKafkaClient client = connect()) {
+            cluster = ((MetadataResponse) client.call(ApiKeys.METADATA, (short) 12, new MetadataRequestData()))
+                    .clusterId();
+        }
+
+        assertThat(errorOfExpecting(cluster, 1)).isEqualTo(Errors.NONE);
+        assertThat(errorOfExpecting(cluster, 2)).isEqualTo(Errors.REBOOTSTRAP_REQUIRED);
+        assertThat(errorOfExpecting("another", 1)).isEqualTo(Errors.REBOOTSTRAP_REQUIRED);
+        assertThat(errorOfExpecting(cluster, -1)).isEqualTo(Errors.INVALID_REQUEST);
+    }
+
+    private static Errors errorOfExpecting(String clusterId, int nodeId) throws Exception {
+        var request = new ApiVersionsRequestData()
+                .setClientSoftwareName("test")
+                .setClientSoftwareVersion("1")
+                .setClusterId(clusterId)
+                .setNodeId(nodeId);
+        try (RawKafkaClient client = connect()) {
+            var response = (ApiVersionsResponse) client.call(ApiKeys.API_VERSIONS, (short) 5, request);
+            return Errors.forCode(response.data().errorCode());
+        }
+    }
+
+    @Test
     void anUnknownApiVersionsVersionGetsAVersionZeroResponse() throws Exception {
         try (RawKafkaClient client = connect()) {
             client.out.writeInt(10 + 4 + 1);

@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.utils.ByteBufferOutputStream;
 import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 
 /**
  * Validates record batches as a leader does. Invariant: a batch is refused, or raftlog's and Kafka's readers find the

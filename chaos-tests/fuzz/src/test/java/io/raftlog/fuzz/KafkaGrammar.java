@@ -44,8 +44,8 @@ record KafkaGrammar(ApiKeys api, boolean followUp, Choices choices) {
         // A saved recipe selects a template by its index, so new templates come last.
         List<Template> later = new ArrayList<>();
         for (ApiKeys api : ApiKeys.brokerApis()) {
-            templates.add(
-                    new Template(api.name, List.of(), choices -> new KafkaGrammar(api, false, choices).request()));
+            (api.id > ApiKeys.DELETE_SHARE_GROUP_OFFSETS.id ? later : templates)
+                    .add(new Template(api.name, List.of(), choices -> new KafkaGrammar(api, false, choices).request()));
             if (!predecessors(api).isEmpty()) {
                 (api.name.contains("Share") ? later : templates)
                         .add(new Template(

@@ -120,7 +120,11 @@ final class TransactionMutants {
             new Mutant(
                     "M28-topic",
                     "a new topic gets the offsets that transactions committed for a deleted one",
-                    List.of(in(HOSTED + "KafkaMessages", "setTopicId").whole().isLeftOut()),
+                    List.of(in(HOSTED + "KafkaMessages", "commit")
+                            .calls(
+                                    "org.apache.kafka.common.message.TxnOffsetCommitRequestData$TxnOffsetCommitRequestTopic",
+                                    "setTopicId")
+                            .becomes(HOSTED + "CoordinatorBugs#withoutTopicId")),
                     new Detector(
                             PARTITION_MANAGER,
                             HOSTED + "MemberTransactionsTest",

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
@@ -44,7 +47,24 @@ public record GroupSettings(
                     ConfigDef.Importance.LOW,
                     "How long after its timestamp a record of a queue is first delivered.");
 
-    private static final ConfigDef DEFINITIONS = Utils.mergeConfigs(List.of(GroupConfig.CONFIG_DEF, OWN_DEFINITIONS));
+    private static final String NO_DEAD_LETTER_TOPICS = "the cluster does not write to dead letter topics";
+
+    /** The public settings of Kafka's groups that would have no effect, each with the reason. */
+    private static final Map<String, String> UNSUPPORTED = Map.of(
+            GroupConfig.ERRORS_DEADLETTERQUEUE_TOPIC_NAME_CONFIG,
+            NO_DEAD_LETTER_TOPICS,
+            GroupConfig.ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE_CONFIG,
+            NO_DEAD_LETTER_TOPICS,
+            GroupConfig.STREAMS_ASSIGNOR_NAME_CONFIG,
+            "all streams groups have the sticky assignor",
+            GroupConfig.STREAMS_RACK_AWARE_ASSIGNMENT_TAGS_CONFIG,
+            "the sticky assignor does not use tags");
+
+    /** The library's refusal of a value. Its groups are the key, the protocol, and the rest of the key. */
+    private static final Pattern OUT_OF_RANGE =
+            Pattern.compile("((\\w+)\\.(\\S+)) must be (?:in the range|less than or equal to) .*");
+
+    private static final ConfigDef DEFINITIONS = supportedDefinitions();
 
     public GroupSettings {
         kafkaConfigs = Map.copyOf(kafkaConfigs);
@@ -70,28 +90,52 @@ public record GroupSettings(
     /** Validates the settings of a single group against this node's bounds. */
     public Optional<Refusal> check(Map<String, String> groupConfigs) {
         AbstractConfig node = coordinatorConfig();
+        for (String key : new TreeSet<>(groupConfigs.keySet())) {
+            if (UNSUPPORTED.containsKey(key) || GroupConfig.isInternal(key)) {
+                String reason = UNSUPPORTED.getOrDefault(key, "it is internal to Kafka");
+                return Optional.of(
+                        new Refusal(ErrorCode.INVALID_CONFIG, key + " is not supported: " + reason, "leave it out"));
+            }
+        }
         try {
             OWN_DEFINITIONS.parse(groupConfigs);
             GroupConfig.validate(
                     forLibrary(groupConfigs), new GroupCoordinatorConfig(node), new ShareGroupConfig(node));
             return Optional.empty();
         } catch (ConfigException | InvalidConfigurationException e) {
-            return Optional.of(refusal(String.valueOf(e.getMessage()), node));
+            return Optional.of(refusal(String.valueOf(e.getMessage()), groupConfigs));
         }
     }
 
-    /** The library ends its message with the name of the violated bound, but states neither its value nor its range. */
-    private static Refusal refusal(String message, AbstractConfig node) {
-        ConfigDef.ConfigKey bound =
-                GroupConfigKeys.DEFINITIONS.configKeys().get(message.substring(message.lastIndexOf(' ') + 1));
-        if (bound == null || !message.contains(" or equal to ")) {
+    /** The library states the violated bound, but not the node's setting that moves it. */
+    private Refusal refusal(String message, Map<String, String> groupConfigs) {
+        Matcher refused = OUT_OF_RANGE.matcher(message);
+        if (!refused.matches()) {
             return Refusal.of(ErrorCode.INVALID_CONFIG, message);
         }
+        String key = refused.group(1);
+        String suffix = refused.group(3).replaceFirst("^num\\.", "");
+        String max = "group." + refused.group(2) + ".max." + suffix;
+        boolean isAbove =
+                Integer.parseInt(Objects.requireNonNull(groupConfigs.get(key)).trim()) > ofNode(max);
+        String bound = isAbove ? max : "group." + refused.group(2) + ".min." + suffix;
         return new Refusal(
                 ErrorCode.INVALID_CONFIG,
-                message + ", which is " + node.getInt(bound.name),
-                (message.contains(" less than ") ? "raise " : "lower ") + bound.name
-                        + " in the configuration of each node, and restart it; its range is " + bound.validator);
+                key + " must be " + (isAbove ? "less" : "greater") + " than or equal to " + bound + ", which is "
+                        + ofNode(bound),
+                (isAbove ? "raise " : "lower ") + bound
+                        + " in the configuration of each node, and restart it; its range is "
+                        + Objects.requireNonNull(
+                                        GroupConfigKeys.DEFINITIONS.configKeys().get(bound))
+                                .validator);
+    }
+
+    private static ConfigDef supportedDefinitions() {
+        var supported = new ConfigDef();
+        GroupConfig.CONFIG_DEF.configKeys().values().stream()
+                .filter(key -> !key.internalConfig && !UNSUPPORTED.containsKey(key.name))
+                .forEach(supported::define);
+        return Utils.mergeConfigs(List.of(supported, OWN_DEFINITIONS));
     }
 
     /** The names, types and defaults of the settings that a group can override. */
@@ -154,6 +198,8 @@ public record GroupSettings(
         set.put(GroupCoordinatorConfig.GROUP_MAX_SIZE_CONFIG, limits.members());
         set.put(GroupCoordinatorConfig.CONSUMER_GROUP_MAX_SIZE_CONFIG, limits.members());
         set.put(GroupCoordinatorConfig.STREAMS_GROUP_MAX_SIZE_CONFIG, limits.members());
+        // The library assigns no warm-up tasks. With 0 it also keeps no second copy of each assignment.
+        set.put(GroupCoordinatorConfig.STREAMS_GROUP_NUM_WARMUP_REPLICAS_CONFIG, 0);
         // Offsets do not expire: a group that was stopped for a week must not start from the beginning.
         set.put(GroupCoordinatorConfig.OFFSETS_RETENTION_MINUTES_CONFIG, Integer.MAX_VALUE);
         return new AbstractConfig(

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
@@ -46,15 +47,29 @@ class GroupSettingsTest {
                         .isEmpty();
             }
         }
-        assertThat(bounds).isGreaterThan(GroupConfig.configNames().size());
+        assertThat(bounds).isGreaterThan(GroupSettings.definitions().names().size());
     }
 
     @Test
     void everyDefaultThatADescriptionNamesCanBeSet() {
         assertThat(NodeConfig.definitions().names())
-                .containsAll(GroupConfig.configNames().stream()
+                .containsAll(GroupSettings.definitions().names().stream()
                         .flatMap(name -> GroupConfig.brokerSynonym(name).stream())
                         .toList());
+    }
+
+    /** A node of 0.10.0 does not know a setting that a later Kafka adds, so serving one needs a cluster level. */
+    @Test
+    void everySettingOfKafkasGroupsIsServedOrRefusedByName() throws NodeStartException {
+        GroupSettings settings = settings(Map.of());
+        Set<String> served = GroupSettings.definitions().names();
+
+        assertThat(served).hasSize(18);
+        assertThat(GroupConfig.configNames())
+                .filteredOn(key -> !served.contains(key))
+                .isNotEmpty()
+                .allSatisfy(key -> assertThat(settings.check(Map.of(key, "1")).map(Refusal::message))
+                        .hasValueSatisfying(message -> assertThat(message).startsWith(key + " is not supported: ")));
     }
 
     @Test

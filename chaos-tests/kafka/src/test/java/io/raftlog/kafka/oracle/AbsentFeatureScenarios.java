@@ -28,6 +28,7 @@ import org.apache.kafka.common.message.ReadShareGroupStateSummaryRequestData;
 import org.apache.kafka.common.message.RenewDelegationTokenRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.StreamsGroupTopologyDescriptionUpdateRequestData;
 import org.apache.kafka.common.message.WriteShareGroupStateRequestData;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourceType;
@@ -44,6 +45,9 @@ final class AbsentFeatureScenarios {
         users(s);
         quotas(s);
         shareCoordinator(s);
+        s.send(new StreamsGroupTopologyDescriptionUpdateRequestData()
+                .setGroupId(s.name("g"))
+                .setMemberId("member"));
     }
 
     private static void accessRules(Session s) {

@@ -90,6 +90,7 @@ import org.apache.kafka.common.message.DescribeDelegationTokenRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData.TopicRequestCollection;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
@@ -128,11 +129,13 @@ import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
+import org.apache.kafka.common.message.StreamsGroupTopologyDescriptionUpdateRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
+import org.apache.kafka.common.message.UnregisterControllerRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.message.WriteShareGroupStateRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
@@ -418,9 +421,10 @@ final class AclCases {
             case DESCRIBE_PRODUCERS ->
                 List.of(sending(
                         b -> new DescribeProducersRequestData()
-                                .setTopics(topics(name -> new DescribeProducersRequestData.TopicRequest()
-                                        .setName(name)
-                                        .setPartitionIndexes(PARTITION_0))),
+                                .setTopics(new TopicRequestCollection(
+                                        topics(name -> new DescribeProducersRequestData.TopicRequest()
+                                                .setName(name)
+                                                .setPartitionIndexes(PARTITION_0)))),
                         topic(READ)));
             default -> topics(api);
         };
@@ -651,6 +655,9 @@ final class AclCases {
                                 .setIncludeAuthorizedOperations(true),
                         group(DESCRIBE, STREAMS_GROUP),
                         topic(DESCRIBE)));
+            case STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE ->
+                List.of(sending(
+                        b -> new StreamsGroupTopologyDescriptionUpdateRequestData().setGroupId(GROUP), group(READ)));
             case DELETE_GROUPS ->
                 List.of(sending(b -> new DeleteGroupsRequestData().setGroupsNames(GROUPS), group(DELETE)));
             default -> transactions(api);
@@ -696,6 +703,7 @@ final class AclCases {
                                 .setGroupId(GROUP)
                                 .setTopics(List.of(new TxnOffsetCommitRequestTopic()
                                         .setName(TOPIC)
+                                        .setTopicId(b.id(TOPIC))
                                         .setPartitions(List.of(new TxnOffsetCommitRequestPartition())))),
                         write,
                         group(READ),
@@ -798,6 +806,8 @@ final class AclCases {
                 List.of(sending(b -> new ListPartitionReassignmentsRequestData(), cluster(DESCRIBE)));
             case UNREGISTER_BROKER ->
                 List.of(sending(b -> new UnregisterBrokerRequestData().setBrokerId(99), cluster(ALTER)));
+            case UNREGISTER_CONTROLLER ->
+                List.of(sending(b -> new UnregisterControllerRequestData().setControllerId(99), cluster(ALTER)));
             case UPDATE_FEATURES -> List.of(sending(b -> new UpdateFeaturesRequestData(), cluster(ALTER)));
             case ADD_RAFT_VOTER ->
                 List.of(sending(b -> new AddRaftVoterRequestData().setClusterId("another"), cluster(ALTER)));

@@ -22,6 +22,7 @@ import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData.ListPartitionReassignmentsTopics;
 import org.apache.kafka.common.message.RemoveRaftVoterRequestData;
 import org.apache.kafka.common.message.UnregisterBrokerRequestData;
+import org.apache.kafka.common.message.UnregisterControllerRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
@@ -37,6 +38,13 @@ final class ClusterScenarios {
             s.send(new ApiVersionsRequestData()
                     .setClientSoftwareName(s.mostly("oracle", "", "a b"))
                     .setClientSoftwareVersion("1.0"));
+            s.send(
+                    new ApiVersionsRequestData()
+                            .setClientSoftwareName("oracle")
+                            .setClientSoftwareVersion("1.0")
+                            .setClusterId(s.anyOf("another", null))
+                            .setNodeId(s.anyOf(1, 2, -1)),
+                    5);
             s.send(new DescribeClusterRequestData()
                     .setEndpointType(s.mostly(1, 0, 2, 9).byteValue())
                     .setIncludeClusterAuthorizedOperations(s.oneIn(2))
@@ -53,6 +61,7 @@ final class ClusterScenarios {
             s.send(update);
         }
         s.send(new UnregisterBrokerRequestData().setBrokerId(s.anyOf(2, -1)));
+        s.send(new UnregisterControllerRequestData().setControllerId(s.anyOf(2, -1)));
         var voter = new AddRaftVoterRequestData()
                 .setClusterId(null)
                 .setTimeoutMs(TIMEOUT_MS)

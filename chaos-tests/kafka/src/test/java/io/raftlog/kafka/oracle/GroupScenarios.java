@@ -130,6 +130,7 @@ final class GroupScenarios {
                 List.of("streams.num.standby.replicas", s.anyOf("0", "2", "3")),
                 List.of("streams.initial.rebalance.delay.ms", "0"),
                 List.of("share.auto.offset.reset", s.anyOf("earliest", "by_duration:PT1H", "never")),
+                List.of("errors.deadletterqueue.topic.name", "dlq.jobs"),
                 List.of("unknown", "1")));
         return Arrays.asList(usual.get(0), s.mostly(usual.get(1), null, "", "-1", "many", "99999999999"));
     }

@@ -12,6 +12,7 @@ import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitio
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTransaction;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeProducersRequestData.TopicRequest;
+import org.apache.kafka.common.message.DescribeProducersRequestData.TopicRequestCollection;
 import org.apache.kafka.common.message.DescribeProducersResponseData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.EndTxnRequestData;
@@ -61,7 +62,8 @@ final class ProducerScenarios {
         this.transactionalId = transactionalId;
         this.transactionV2 = transactionV2;
         var describe = new DescribeProducersRequestData()
-                .setTopics(List.of(new TopicRequest().setName(topic).setPartitionIndexes(List.of(0, 1))));
+                .setTopics(new TopicRequestCollection(
+                        List.of(new TopicRequest().setName(topic).setPartitionIndexes(List.of(0, 1)))));
         s.<DescribeProducersResponseData>sendWhen(
                 describe,
                 0,
@@ -282,6 +284,7 @@ final class ProducerScenarios {
                         .setCommittedOffset(s.mostly(1L, -1L, 0L, Long.MAX_VALUE))
                         .setCommittedMetadata(s.mostly("m", null, "", "x".repeat(4097))))
                 .toList();
+        String committed = anyTopic();
         s.send(
                 new TxnOffsetCommitRequestData()
                         .setTransactionalId(anyTransactionalId())
@@ -289,11 +292,12 @@ final class ProducerScenarios {
                         .setProducerEpoch(anyEpoch())
                         .setGroupId(rarely(s.name("group"), ""))
                         .setMemberId(rarely("", "stranger"))
-                        .setGenerationId(rarely(-1, 3))
+                        .setGenerationIdOrMemberEpoch(rarely(-1, 3))
                         .setTopics(List.of(new TxnOffsetCommitRequestTopic()
-                                .setName(anyTopic())
+                                .setName(committed)
+                                .setTopicId(s.topicId(committed))
                                 .setPartitions(offsets))),
-                transactionV2 ? 5 : s.between(0, 4));
+                transactionV2 ? s.between(5, 6) : s.between(0, 4));
     }
 
     private void end() {
@@ -314,10 +318,10 @@ final class ProducerScenarios {
 
     private void describeProducers() {
         s.send(new DescribeProducersRequestData()
-                .setTopics(List.of(new TopicRequest()
+                .setTopics(new TopicRequestCollection(List.of(new TopicRequest()
                         .setName(s.mostly(topic, s.name("unknown"), "", "a b"))
                         .setPartitionIndexes(
-                                s.mostly(List.of(0, 1), List.of(), List.of(0, 0), List.of(-1, PARTITIONS))))));
+                                s.mostly(List.of(0, 1), List.of(), List.of(0, 0), List.of(-1, PARTITIONS)))))));
     }
 
     private void describeTransactions() {

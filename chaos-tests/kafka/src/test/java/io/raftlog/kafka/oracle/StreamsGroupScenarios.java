@@ -10,6 +10,7 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.KeyValue;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskIds;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskOffset;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Topology;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
@@ -67,7 +68,10 @@ final class StreamsGroupScenarios {
                             .setMemberId(member.memberId)
                             .setGenerationIdOrMemberEpoch(member.epoch));
                 case 2, 3 -> GroupScenarios.anyRequest(s, member.group, source);
-                case 4 -> s.send(new StreamsGroupDescribeRequestData().setGroupIds(List.of(member.group)));
+                case 4 ->
+                    s.send(new StreamsGroupDescribeRequestData()
+                            .setGroupIds(List.of(member.group))
+                            .setIncludeTopologyDescription(s.oneIn(2)));
                 default -> member.heartbeat();
             }
         }
@@ -131,6 +135,12 @@ final class StreamsGroupScenarios {
         var request = joinRequest(s, group, memberId);
         if (epoch > 0) {
             request.setTopology(null).setMemberEpoch(s.mostly(epoch, epoch + 1)).setActiveTasks(active);
+        }
+        if (s.oneIn(2)) {
+            request.setTaskOffsets(List.of(new TaskOffset()
+                    .setSubtopologyId("1")
+                    .setPartition(s.between(0, 2))
+                    .setOffset(s.between(0, 9))));
         }
         StreamsGroupHeartbeatResponseData response = s.send(request);
         epoch = response.errorCode() == Errors.NONE.code() ? response.memberEpoch() : 0;

@@ -261,11 +261,13 @@
 
 - subject: feature levels
   kafka: supports a range for each feature, and `kafka-features` selects the level
-  raftlog: has one level each of `metadata.version` (that of Kafka 4.3), `group.version`, `share.version`, `streams.version` and `transaction.version` (2, KIP-890)
+  raftlog: has one level each of `metadata.version` (4.4-IV0), `group.version`, `share.version` (1), `streams.version` and `transaction.version` (2, KIP-890)
   reason: raftlog's own formats follow the [cluster level](../how-to/upgrade.md)
   matches:
     - {api: ApiVersions, field: 'finalizedFeaturesEpoch|supportedFeatures\[[^]]*].minVersion'}
     - {api: ApiVersions, field: '(supported|finalized)Features\[(kraft|eligible.leader.replicas).version]', raftlog: absent}
+    - {api: ApiVersions, field: '(supported|finalized)Features\[metadata.version].m(in|ax)Version(Level)?', kafka: '33', raftlog: '31'}
+    - {api: ApiVersions, field: '(supported|finalized)Features\[share.version].m(in|ax)Version(Level)?', kafka: '2', raftlog: '1'}
     - {api: ApiVersions, request: '^ApiVersions v3 ', field: 'supportedFeatures\[(group|share|streams|transaction).version]', kafka: absent}
 
 - subject: fenced brokers in `DescribeCluster`
@@ -275,7 +277,7 @@
 
 - subject: the controller quorum
   kafka: is a set of processes that `kafka-metadata-quorum` describes and changes
-  raftlog: is the metadata group, in which three or five nodes vote. It is described with its own offsets and addresses, and cannot be changed this way
+  raftlog: is the metadata group, in which three or five nodes vote. It is described with its own offsets and addresses, and cannot be changed this way, nor with `UnregisterController`
   reason: the cluster chooses its voters by itself
   matches:
     - {api: DescribeQuorum, field: '.*\.(highWatermark|logEndOffset|replicaDirectoryId|leaderEpoch)|nodes\[#0].listeners\[\w+]'}
@@ -314,7 +316,7 @@
   matches:
     - {api: DescribeLogDirs, field: 'results\[#0].(logDir|usableBytes)'}
 
-- subject: client metrics, delegation tokens, Kerberos
+- subject: client metrics, delegation tokens, Kerberos, descriptions of topologies (KIP-1331)
   kafka: supports them
   raftlog: responds like a Kafka broker with these features disabled
   reason: not built
@@ -368,6 +370,14 @@
   raftlog: creates none. If there is none, its second heartbeat gets that error
   reason: a partition has at most 100 queues
 
+- subject: dead letter topics (KIP-1191)
+  kafka: writes the records that a share group gives up to the topic in `errors.deadletterqueue.topic.name`
+  raftlog: does not. The `errors.deadletterqueue.*` settings of a group, and `errors.deadletterqueue.group.enable=true` on a topic, get `INVALID_CONFIG`
+  reason: not built. A queue keeps its [dead records](../how-to/queues.md) in their partition, and the SDK's workers can write [dead letters](../how-to/sdk.md#dead-letters)
+  matches:
+    - {api: DescribeConfigs, request: 'resourceType=32,', field: '.*configs\[errors.deadletterqueue.(topic.name|copy.record.enable)]', raftlog: absent}
+    - {api: CreateTopics|AlterConfigs|IncrementalAlterConfigs, request: 'name=\W?errors.deadletterqueue', field: '.*\.errorCode', raftlog: INVALID_CONFIG, diverges: true}
+
 - subject: a share session
   kafka: belongs to a group and a member
   raftlog: belongs to a user and a connection too. A fetch for a group that does not exist gets `UNKNOWN_TOPIC_OR_PARTITION`
@@ -389,6 +399,11 @@
   kafka: stores it
   raftlog: "refuses it with `INVALID_REQUEST`: an unknown type of principal, a subject that no login has, a host that is no IP address, an illegal topic name, or an operation that the resource lacks"
   reason: a rule that seems to deny must deny
+
+- subject: address ranges in ACLs (KIP-1276)
+  kafka: takes a host such as `10.0.0.0/8`
+  raftlog: refuses it with `INVALID_REQUEST`. A host is one IP address, or `*`
+  reason: not built
 
 - subject: number and names of users, ACLs and quotas
   kafka: has no limit on their numbers, and takes any name
@@ -444,7 +459,7 @@
 
 - subject: memory of groups
   kafka: has no limit
-  raftlog: returns `COORDINATOR_LOAD_IN_PROGRESS` for new groups and members above `group.max.bytes`, which follows the heap, and `POLICY_VIOLATION` for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks, where a task counts once for each of its source topics. A subtopology id has at most 255 characters
+  raftlog: returns `COORDINATOR_LOAD_IN_PROGRESS` for new groups and members above `group.max.bytes`, which follows the heap, and `POLICY_VIOLATION` for a member with more than 1 MiB of metadata. A streams group has at most 1,000 subtopologies and 100,000 tasks, where a task counts once for each of its source topics. A subtopology id has at most 255 characters. The offsets of tasks in a heartbeat, which advise the assignor, are dropped above half of `group.max.bytes`
   reason: members choose the size of their subscriptions and metadata
 
 - subject: "`group.initial.rebalance.delay.ms`, `consumer.assignment.interval.ms`"
@@ -453,6 +468,13 @@
   reason: a new member gets its partitions sooner
   matches:
     - {api: DescribeConfigs, field: '.*configs\[consumer\.assignment\.interval\.ms]\.(synonyms\[.*]\.)?value', kafka: '1000', raftlog: '0'}
+
+- subject: "`streams.assignor.name`, `streams.rack.aware.assignment.tags`, and the internal settings of groups"
+  kafka: accepts them, for assignors that are plugins and for warm-up tasks
+  raftlog: refuses them with `INVALID_CONFIG`, and does not list them
+  reason: they would have no effect. Kafka's only built-in assignor, `sticky`, uses no tags and assigns no warm-up tasks
+  matches:
+    - {api: DescribeConfigs, field: '.*configs\[streams.(assignor.name|rack.aware.assignment.tags)]', raftlog: absent}
 
 - subject: group coordinators
   kafka: are spread over the brokers

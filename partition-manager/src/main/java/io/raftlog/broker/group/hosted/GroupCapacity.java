@@ -42,10 +42,10 @@ import org.slf4j.LoggerFactory;
 final class GroupCapacity {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCapacity.class);
     private static final long WARNING_INTERVAL_MS = Duration.ofMinutes(1).toMillis();
-    /** Classic members are counted early once they may have grown by this part of the limit. */
+    /** The state without records is counted early once it may have grown by this part of the limit. */
     private static final int RECOUNT_DIVISOR = 100;
 
-    /** The interval at which classic members are counted. */
+    /** The interval at which the state without records is counted. */
     private static final long RECOUNT_INTERVAL_MS = 1_000;
 
     /**
@@ -82,11 +82,11 @@ final class GroupCapacity {
 
     private final IdleGroups idle;
 
-    /** The estimated heap bytes of classic groups and their members, as of the last {@link #countClassicMembers}. */
+    /** The estimated heap bytes of classic groups and of the offsets of tasks, as of the last {@link #countUnrecorded}. */
     private long countedBytes;
 
     /**
-     * The heap bytes that new groups and classic members may have added since the last {@link #countClassicMembers}.
+     * The heap bytes that new groups, classic members and offsets of tasks may have added since the last {@link #countUnrecorded}.
      */
     private long uncountedBytes;
 
@@ -200,7 +200,7 @@ final class GroupCapacity {
                             + MAX_PROTOCOL_BYTES + " bytes of metadata",
                     "subscribe to fewer topics"));
         }
-        countClassicMembers();
+        countUnrecorded();
         long bytes = libraryGroups.bytesOfJoin(clientId, request);
         if (request.memberId().isEmpty()) {
             requireBytes(request.groupId(), bytes, limits.bytes());
@@ -287,10 +287,27 @@ final class GroupCapacity {
         }
     }
 
+    /**
+     * Removes the offsets of tasks from a heartbeat unless they leave half of the limit free. They only advise the
+     * assignor, so they must not take the room of members.
+     */
+    void admitTaskOffsets(StreamsGroupHeartbeatRequestData request) {
+        if (request.taskOffsets() == null && request.taskEndOffsets() == null) {
+            return;
+        }
+        countUnrecorded();
+        long bytes = LibraryGroups.bytesOfTaskOffsets(request);
+        if (usedBytes() + bytes > limits.bytes() / 2) {
+            request.setTaskOffsets(null).setTaskEndOffsets(null);
+        } else {
+            uncountedBytes += bytes;
+        }
+    }
+
     private void requireBytes(String groupId, long bytes, long limit) {
         requireBytes(bytes, limit);
         if (UserShare.room(limit, usedBytes(), usedBytes()) < bytes) {
-            countClassicMembers();
+            countUnrecorded();
         }
         if (shares.room(groupId, Amounts::bytes, limit, bytes) < bytes) {
             throw new RequestException(shareExceeded(groupId, "group.max.bytes"));
@@ -299,7 +316,7 @@ final class GroupCapacity {
 
     private void requireBytes(long bytes, long limit) {
         if (usedBytes() + bytes > limit) {
-            countClassicMembers();
+            countUnrecorded();
         }
         if (usedBytes() + bytes > limit) {
             throw refuse(CoordinatorRefusals.tooManyBytes(limits, bytes <= limit));
@@ -307,13 +324,13 @@ final class GroupCapacity {
     }
 
     /**
-     * Recounts the heap of classic groups if the last count is old or {@link #uncountedBytes} has grown large. Counting
+     * Recounts the heap of the state without records if the last count is old or {@link #uncountedBytes} has grown large. Counting
      * visits every group.
      */
-    private void countClassicMembers() {
+    private void countUnrecorded() {
         if (time.hiResClockMs() >= nextCountMs || uncountedBytes > limits.bytes() / RECOUNT_DIVISOR) {
             nextCountMs = time.hiResClockMs() + RECOUNT_INTERVAL_MS;
-            countedBytes = libraryGroups.bytesOfClassicGroups(index::exists);
+            countedBytes = libraryGroups.unrecordedBytes(index::exists);
             uncountedBytes = 0;
         }
     }
@@ -329,7 +346,7 @@ final class GroupCapacity {
     }
 
     HostedGroups.Usage usage() {
-        countClassicMembers();
+        countUnrecorded();
         BudgetPressure count = shares.pressure(HeapShare.GROUPS, Amounts::groups, limits.groups(), "group.max.groups");
         BudgetPressure bytes = shares.pressure(HeapShare.GROUPS, Amounts::bytes, limits.bytes(), "group.max.bytes");
         return new HostedGroups.Usage(

@@ -243,7 +243,9 @@ final class GroupDescriber {
     }
 
     private Optional<GroupInfo.Builder> streamsGroup(String groupId, long committed) {
-        var group = library.streamsGroupDescribe(List.of(groupId), committed).get(0);
+        var group = library.streamsGroupDescribe(List.of(groupId), committed)
+                .describedGroups()
+                .get(0);
         if (group.errorCode() != Errors.NONE.code()) {
             return Optional.empty();
         }

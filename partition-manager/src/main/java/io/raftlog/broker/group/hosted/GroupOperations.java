@@ -339,13 +339,9 @@ final class GroupOperations {
         capacity.claim(commit.groupId(), commit.owner());
         Map<PartitionId, Refusal> refused = new HashMap<>();
         List<Offset> accepted = validate(commit, refused);
-        Map<String, UUID> topicIds = new HashMap<>();
-        accepted.forEach(
-                offset -> topicIds.put(offset.topic(), offset.partition().topicId()));
         var result = commitInTransaction(
                 SdkRequestContext.of(ApiKeys.TXN_OFFSET_COMMIT),
-                KafkaMessages.commit(commit.groupId(), commit.member(), accepted, producer),
-                topicIds);
+                KafkaMessages.commit(commit.groupId(), commit.member(), accepted, producer));
         KafkaMessages.refused(result.response()).ifPresent(refusal -> {
             throw new RequestException(refusal);
         });
@@ -355,17 +351,13 @@ final class GroupOperations {
         return new CoordinatorResult<>(result.records(), Map.of());
     }
 
-    /**
-     * @param topicIds the topic ids by name. They are added to the offsets, because the Kafka library stores a
-     *     transactional offset without a topic id. Such an offset would also apply to a later topic of that name
-     */
+    /** @param request has the name and the id of each topic. Without the id, an offset would also apply to a later topic of that name */
     CoordinatorResult<TxnOffsetCommitResponseData, CoordinatorRecord> commitInTransaction(
-            AuthorizableRequestContext context, TxnOffsetCommitRequestData request, Map<String, UUID> topicIds) {
+            AuthorizableRequestContext context, TxnOffsetCommitRequestData request) {
         capacity.requireRoomForPendingOffsets(request.groupId());
         capacity.requireRoomForGroup(request.groupId());
         var result = library.commitTransactionalOffset(context, request);
         requireRoomForOffsets(request.groupId(), result.records());
-        result.records().forEach(offset -> KafkaMessages.setTopicId(offset, topicIds));
         return result;
     }
 

@@ -38,7 +38,7 @@ final class GroupOverrides {
         AbstractConfig node = settings.coordinatorConfig();
         var coordinator = new GroupCoordinatorConfig(node);
         var share = new ShareGroupConfig(node);
-        this.library = new GroupConfigManager(coordinator.extractGroupConfigMap(share), coordinator, share);
+        this.library = new GroupConfigManager(coordinator, share);
     }
 
     GroupConfigManager library() {
@@ -100,8 +100,6 @@ final class GroupOverrides {
     }
 
     private Optional<Integer> ownSessionTimeoutMs(String groupId) {
-        return library.groupConfig(groupId)
-                .filter(config -> configs.of(groupId).containsKey(GroupConfig.CONSUMER_SESSION_TIMEOUT_MS_CONFIG))
-                .map(GroupConfig::consumerSessionTimeoutMs);
+        return library.groupConfig(groupId).flatMap(GroupConfig::consumerSessionTimeoutMs);
     }
 }

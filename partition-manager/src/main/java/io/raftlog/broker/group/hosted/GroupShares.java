@@ -101,7 +101,7 @@ final class GroupShares {
         for (String groupId : groups.ids()) {
             long bytes = GroupLimits.GROUP_BYTES
                     + recordBytes.getOrDefault(groupId, 0L)
-                    + groups.bytesOfClassicGroup(groupId, index::exists);
+                    + groups.unrecordedBytesOf(groupId, index::exists);
             action.accept(groupId, new Amounts(1, index.offsetCount(groupId), bytes));
         }
         for (PackedGroup group : index.packedGroups(Long.MAX_VALUE)) {

@@ -140,7 +140,7 @@ final class HeartbeatValidator {
                 request.clientTags() == null || isDistinct(request.clientTags(), KeyValue::key),
                 "a client tag is repeated");
         require(
-                Stream.of(request.activeTasks(), request.standbyTasks())
+                Stream.of(request.activeTasks(), request.standbyTasks(), request.warmupTasks())
                         .allMatch(list -> list == null || isDistinct(list, TaskIds::subtopologyId)),
                 "a list of tasks repeats a subtopology");
     }
@@ -186,12 +186,6 @@ final class HeartbeatValidator {
     /** Refuses the parts of KIP-1071 that the Kafka library does not implement. */
     private static void requireSupported(StreamsGroupHeartbeatRequestData request, List<Subtopology> subtopologies) {
         require(request.instanceId() == null, "streams groups have no static members: remove group.instance.id");
-        require(
-                request.taskOffsets() == null && request.taskEndOffsets() == null,
-                "streams groups do not support offsets of tasks");
-        require(
-                request.warmupTasks() == null || request.warmupTasks().isEmpty(),
-                "streams groups do not support warm-up tasks");
         require(
                 subtopologies.stream().allMatch(one -> one.sourceTopicRegex().isEmpty()),
                 "streams groups do not support patterns of source topics: name the topics, or use group.protocol=classic");

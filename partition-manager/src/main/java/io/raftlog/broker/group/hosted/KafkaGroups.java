@@ -17,7 +17,6 @@ import io.raftlog.protocol.v1.QueueStart;
 import io.raftlog.protocol.v1.QueueStatus;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -177,7 +176,8 @@ public final class KafkaGroups {
                             request.groupId(),
                             true,
                             new Trigger(RebalanceCause.REBALANCE_CAUSE_MEMBER_JOINED, request.memberId()),
-                            library -> library.classicGroupJoin(context, request, joined));
+                            library -> library.classicGroupJoin(
+                                    context, request, joined, /* topologyCleanupHandled= */ true));
                 })
                 .exceptionally(failure -> {
                     joined.complete(new JoinGroupResponseData()
@@ -308,7 +308,10 @@ public final class KafkaGroups {
                         request.memberId(),
                         request.memberEpoch(),
                         () -> HeartbeatValidator.validate(request),
-                        capacity -> capacity.requireRoomForTasks(request, images.latest()),
+                        capacity -> {
+                            capacity.requireRoomForTasks(request, images.latest());
+                            capacity.admitTaskOffsets(request);
+                        },
                         guards -> {
                             if (request.memberEpoch() >= 0
                                     && !guards.topologyTopics(request.groupId()).allMatch(visible)) {
@@ -322,7 +325,7 @@ public final class KafkaGroups {
                     var response = new StreamsGroupHeartbeatResponseData()
                             .setErrorCode(error.error().code())
                             .setErrorMessage(error.message());
-                    return new StreamsGroupHeartbeatResult(response, Map.of());
+                    return StreamsGroupHeartbeatResult.forError(response);
                 });
     }
 
@@ -465,7 +468,11 @@ public final class KafkaGroups {
                     requested.partitions(),
                     OffsetCommitRequestPartition::partitionIndex,
                     (others, error) -> response.addPartitions(
-                            requested.topicId(), requested.name(), others, Function.identity(), error));
+                            requested.topicId(),
+                            requested.name(),
+                            others,
+                            OffsetCommitRequestPartition::partitionIndex,
+                            error));
             // Store the topic id, so that the offset does not apply to a recreated topic with the same name.
             topic.filter(found -> !partitions.isEmpty())
                     .ifPresent(found -> topics.add(new OffsetCommitRequestTopic()
@@ -513,24 +520,31 @@ public final class KafkaGroups {
             TxnOffsetCommitRequestData request,
             Function<String, Errors> authorize,
             Supplier<CompletableFuture<Errors>> verification) {
-        var response = new TxnOffsetCommitResponse.Builder();
+        boolean byId = TxnOffsetCommitResponse.useTopicIds(context.apiVersion());
+        TxnOffsetCommitResponse.Builder response = TxnOffsetCommitResponse.newBuilder(byId);
         TxnOffsetCommitRequestData known = request.duplicate().setTopics(new ArrayList<>());
-        Map<String, UUID> topicIds = new HashMap<>();
         for (TxnOffsetCommitRequestTopic requested : request.topics()) {
-            Optional<RegisteredTopic> topic = images.latest().topic(requested.name());
-            topic.ifPresent(found -> topicIds.put(found.name(), found.id()));
+            Optional<RegisteredTopic> topic = topic(requested.name(), requested.topicId());
+            Errors denied = byId && topic.isEmpty()
+                    ? Errors.UNKNOWN_TOPIC_ID
+                    : authorize.apply(topic.map(RegisteredTopic::name).orElse(requested.name()));
             var partitions = existing(
                     topic,
-                    authorize.apply(requested.name()),
+                    denied,
                     requested.partitions(),
                     TxnOffsetCommitRequestPartition::partitionIndex,
-                    (others, error) -> response.addPartitions(requested.name(), others, Function.identity(), error));
-            if (!partitions.isEmpty()) {
-                known.topics()
-                        .add(new TxnOffsetCommitRequestTopic()
-                                .setName(requested.name())
-                                .setPartitions(partitions));
-            }
+                    (others, error) -> response.addPartitions(
+                            requested.topicId(),
+                            requested.name(),
+                            others,
+                            TxnOffsetCommitRequestPartition::partitionIndex,
+                            error));
+            topic.filter(found -> !partitions.isEmpty())
+                    .ifPresent(found -> known.topics()
+                            .add(new TxnOffsetCommitRequestTopic()
+                                    .setName(found.name())
+                                    .setTopicId(TopicsImage.uuid(found.id()))
+                                    .setPartitions(partitions)));
         }
         if (known.topics().isEmpty()) {
             return CompletableFuture.completedFuture(response.build().data());
@@ -552,8 +566,7 @@ public final class KafkaGroups {
                                                         known.groupId(),
                                                         operations -> groups.committedInTransaction(
                                                                 known.groupId(),
-                                                                operations.commitInTransaction(
-                                                                        context, known, topicIds)))))))
+                                                                operations.commitInTransaction(context, known)))))))
                 .exceptionallyCompose(failure ->
                         errorOfWrite(failure, verification).thenApply(error -> refused(context, known, error)))
                 .thenApply(committed -> response.merge(committed).build().data());
@@ -673,7 +686,8 @@ public final class KafkaGroups {
                     authorize.apply(requested.name()),
                     requested.partitions(),
                     OffsetDeleteRequestPartition::partitionIndex,
-                    (others, error) -> response.addPartitions(requested.name(), others, Function.identity(), error));
+                    (others, error) -> response.addPartitions(
+                            requested.name(), others, OffsetDeleteRequestPartition::partitionIndex, error));
             if (!partitions.isEmpty()) {
                 known.topics()
                         .add(new OffsetDeleteRequestTopic()
@@ -721,7 +735,8 @@ public final class KafkaGroups {
             List<String> groupIds) {
         return describe(
                 groupIds,
-                (library, valid) -> library.streamsGroupDescribe(valid, Long.MAX_VALUE),
+                (library, valid) ->
+                        library.streamsGroupDescribe(valid, Long.MAX_VALUE).describedGroups(),
                 StreamsGroupDescribeRequest::getErrorDescribedGroupList);
     }
 
@@ -763,13 +778,18 @@ public final class KafkaGroups {
                                 1,
                                 id -> groups.queues()
                                         .delete(id)
-                                        .handle((done, failure) -> deleted.add(new DeletableGroupResult()
-                                                .setGroupId(id)
-                                                .setErrorCode(
-                                                        (failure == null ? Errors.NONE : error(failure)).code()))))
+                                        .handle((done, failure) -> deleted.add(
+                                                deletion(id, failure == null ? ApiError.NONE : apiError(failure)))))
                         .thenApply(done -> deleted))
                 .exceptionally(failure -> DeleteGroupsRequest.getErrorResultCollection(distinct, error(failure)))
                 .thenApply(deleted -> new DeleteGroupsResponseData().setResults(deleted));
+    }
+
+    private static DeletableGroupResult deletion(String groupId, ApiError error) {
+        return new DeletableGroupResult()
+                .setGroupId(groupId)
+                .setErrorCode(error.error().code())
+                .setErrorMessage(error.message());
     }
 
     private Optional<RegisteredTopic> topic(String name, Uuid id) {
@@ -782,27 +802,27 @@ public final class KafkaGroups {
      * Returns the requested partitions that exist. The Kafka library does not check this itself.
      *
      * @param denied the error for all partitions, or {@code NONE} if the caller may use the topic
-     * @param refused receives the indexes of the other partitions, and their error; not called if there is no error
+     * @param refused receives the other partitions, and their error; not called if there is no error
      */
     private static <P> List<P> existing(
             Optional<RegisteredTopic> topic,
             Errors denied,
             List<P> partitions,
             ToIntFunction<P> indexOf,
-            BiConsumer<List<Integer>, Errors> refused) {
+            BiConsumer<List<P>, Errors> refused) {
         if (denied != Errors.NONE) {
-            refused.accept(partitions.stream().map(indexOf::applyAsInt).toList(), denied);
+            refused.accept(partitions, denied);
             return List.of();
         }
         int count = topic.map(found -> found.partitions().size()).orElse(0);
         List<P> existing = new ArrayList<>();
-        List<Integer> others = new ArrayList<>();
+        List<P> others = new ArrayList<>();
         for (P partition : partitions) {
             int index = indexOf.applyAsInt(partition);
             if (index >= 0 && index < count) {
                 existing.add(partition);
             } else {
-                others.add(index);
+                others.add(partition);
             }
         }
         if (topic.isEmpty() || !others.isEmpty()) {

@@ -15,10 +15,8 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -32,9 +30,6 @@ import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommi
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
-import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
-import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 
 /** Converts between the SDK's group messages and the Kafka messages that the coordinator library uses. */
 final class KafkaMessages {
@@ -101,9 +96,13 @@ final class KafkaMessages {
     /** Creates the request that commits offsets in a producer's transaction. */
     static TxnOffsetCommitRequestData commit(
             String groupId, Optional<MemberEpoch> member, List<Offset> offsets, TransactionalProducer producer) {
-        Map<String, TxnOffsetCommitRequestTopic> topics = new LinkedHashMap<>();
+        Map<Uuid, TxnOffsetCommitRequestTopic> topics = new LinkedHashMap<>();
         for (Offset offset : offsets) {
-            topics.computeIfAbsent(offset.topic(), name -> new TxnOffsetCommitRequestTopic().setName(name))
+            topics.computeIfAbsent(
+                            TopicsImage.uuid(offset.partition().topicId()),
+                            id -> new TxnOffsetCommitRequestTopic()
+                                    .setTopicId(id)
+                                    .setName(offset.topic()))
                     .partitions()
                     .add(new TxnOffsetCommitRequestPartition()
                             .setPartitionIndex(offset.partition().partition())
@@ -117,7 +116,7 @@ final class KafkaMessages {
                 .setProducerEpoch(producer.epoch())
                 .setGroupId(groupId)
                 .setMemberId(member.map(one -> one.memberId().toString()).orElse(""))
-                .setGenerationId(member.map(MemberEpoch::epoch).orElse(-1))
+                .setGenerationIdOrMemberEpoch(member.map(MemberEpoch::epoch).orElse(-1))
                 .setTopics(new ArrayList<>(topics.values()));
     }
 
@@ -147,11 +146,5 @@ final class KafkaMessages {
                                 refusal(topic.name(), partition.partitionIndex(), partition.errorCode()));
                     }
                 }));
-    }
-
-    /** @param topicIds the topic ids by name; must contain the offset's topic */
-    static void setTopicId(CoordinatorRecord offset, Map<String, UUID> topicIds) {
-        UUID id = Objects.requireNonNull(topicIds.get(((OffsetCommitKey) offset.key()).topic()));
-        ((OffsetCommitValue) offset.value().message()).setTopicId(TopicsImage.uuid(id));
     }
 }

@@ -4,6 +4,8 @@ import io.raftlog.metadata.MetadataImage;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -21,20 +23,27 @@ import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.Su
 import org.apache.kafka.coordinator.group.generated.StreamsGroupTopologyValue.TopicInfo;
 import org.apache.kafka.coordinator.group.modern.consumer.ConsumerGroup;
 import org.apache.kafka.coordinator.group.modern.share.ShareGroup;
+import org.apache.kafka.coordinator.group.streams.MemberTaskOffsets;
 import org.apache.kafka.coordinator.group.streams.StreamsGroup;
 import org.apache.kafka.coordinator.group.streams.StreamsTopology;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the Kafka library's state that cannot be derived from the records: the tasks of streams groups, and the
- * members of classic groups. The records miss some classic members, because these are written only when a rebalance
- * completes. The library has no accessor for its groups, so this class reads a private field.
+ * Measures the Kafka library's state that cannot be derived from the records: the tasks of streams groups with their
+ * offsets, and the members of classic groups. The records miss some classic members, because these are written only when a rebalance
+ * completes. The library has no accessor for its groups, so this class reads private fields.
  *
  * <p>Confined to the coordinator's thread.
  */
 final class LibraryGroups {
     /** The estimated heap bytes of a classic member, without its strings and metadata. */
     static final int MEMBER_BYTES = 2 * RecordCosts.MEMBER_BYTES;
+
+    /** The estimated heap bytes of a task's offset, without its subtopology id. It may have a map of its own. */
+    private static final int TASK_OFFSET_BYTES = 256;
+
+    private static final Field MANAGER = field(GroupCoordinatorShard.class, "groupMetadataManager");
+    private static final Field TASK_OFFSETS = field(StreamsGroup.class, "taskOffsets");
 
     private final GroupMetadataManager groups;
 
@@ -45,12 +54,24 @@ final class LibraryGroups {
     private long pendingMemberBytes;
 
     LibraryGroups(GroupCoordinatorShard library) {
+        groups = (GroupMetadataManager) read(MANAGER, library);
+    }
+
+    private static Field field(Class<?> owner, String name) {
         try {
-            Field field = GroupCoordinatorShard.class.getDeclaredField("groupMetadataManager");
+            Field field = owner.getDeclaredField(name);
             field.setAccessible(true);
-            groups = (GroupMetadataManager) field.get(library);
-        } catch (ReflectiveOperationException e) {
+            return field;
+        } catch (NoSuchFieldException e) {
             throw new IllegalStateException("this version of Kafka's coordinator library is not supported", e);
+        }
+    }
+
+    private static Object read(Field field, Object owner) {
+        try {
+            return Objects.requireNonNull(field.get(owner));
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException("cannot read " + field, e);
         }
     }
 
@@ -103,32 +124,70 @@ final class LibraryGroups {
     }
 
     /**
-     * Estimates the heap of all classic groups and their members. It visits every group.
+     * Estimates the heap of all classic groups with their members, and of the offsets of tasks. It visits every group.
      *
      * @param hasRecords whether a group has records in the coordinator's log. If so, the group itself is already
      *     counted with those records, and only its members are counted here. A group without records can be left in
      *     memory by a refused commit
      */
-    long bytesOfClassicGroups(Predicate<String> hasRecords) {
+    long unrecordedBytes(Predicate<String> hasRecords) {
         long bytes = 0;
         boolean pending = false;
         for (String groupId : groups.groupIds()) {
-            bytes += bytesOfClassicGroup(groupId, hasRecords);
+            bytes += unrecordedBytesOf(groupId, hasRecords);
             pending |= groups.group(groupId) instanceof ClassicGroup group && group.numPendingJoinMembers() > 0;
         }
         pendingMemberBytes = pending ? pendingMemberBytes : 0;
         return bytes;
     }
 
-    /** One group's part of {@link #bytesOfClassicGroups}; 0 unless it is a classic group. */
-    long bytesOfClassicGroup(String groupId, Predicate<String> hasRecords) {
-        if (!(groups.group(groupId) instanceof ClassicGroup group)) {
-            return 0;
+    /** One group's part of {@link #unrecordedBytes}. */
+    long unrecordedBytesOf(String groupId, Predicate<String> hasRecords) {
+        return switch (groups.group(groupId)) {
+            case ClassicGroup group -> (hasRecords.test(groupId) ? 0 : bytesOfGroup(groupId)) + bytesOfMembers(group);
+            case StreamsGroup group -> trimTaskOffsets(group);
+            default -> 0;
+        };
+    }
+
+    /** Estimates the heap bytes that the offsets of tasks in a heartbeat add. */
+    static long bytesOfTaskOffsets(StreamsGroupHeartbeatRequestData request) {
+        return bytesOfEntry(request.memberId())
+                + Stream.of(request.taskOffsets(), request.taskEndOffsets())
+                        .filter(Objects::nonNull)
+                        .flatMap(Collection::stream)
+                        .mapToLong(offset -> bytesOfEntry(offset.subtopologyId()))
+                        .sum();
+    }
+
+    /**
+     * Removes the offsets of tasks that belong to no member, and estimates the heap bytes of the others. The Kafka
+     * library stores them before a join can be refused, and does not roll them back.
+     */
+    private static long trimTaskOffsets(StreamsGroup group) {
+        ((Map<?, ?>) read(TASK_OFFSETS, group)).keySet().removeIf(id -> !group.hasMember((String) id));
+        long bytes = 0;
+        for (Map.Entry<String, MemberTaskOffsets> member : group.taskOffsets().entrySet()) {
+            bytes += bytesOfEntry(member.getKey())
+                    + Stream.of(
+                                    member.getValue().taskOffsets(),
+                                    member.getValue().taskEndOffsets())
+                            .flatMap(offsets -> offsets.entrySet().stream())
+                            .mapToLong(tasks -> bytesOfEntry(tasks.getKey())
+                                    * tasks.getValue().size())
+                            .sum();
         }
-        long bytes = (hasRecords.test(groupId) ? 0 : bytesOfGroup(groupId))
-                + group.numPendingJoinMembers() * pendingMemberBytes;
+        return bytes;
+    }
+
+    private static long bytesOfEntry(String id) {
+        return TASK_OFFSET_BYTES + 2L * id.length();
+    }
+
+    private long bytesOfMembers(ClassicGroup group) {
+        long bytes = group.numPendingJoinMembers() * pendingMemberBytes;
         for (ClassicGroupMember member : group.allMembers()) {
-            bytes += bytesOfMember(groupId, member.clientId(), member.groupInstanceId())
+            bytes += bytesOfMember(group.groupId(), member.clientId(), member.groupInstanceId())
                     + member.protocolType().length()
                     + bytesOf(member.supportedProtocols());
         }

@@ -54,7 +54,9 @@ record SdkRequestContext(ApiKeys request, Caller caller) implements Authorizable
 
     @Override
     public int requestVersion() {
-        return request.latestVersion();
+        // From version 6, a member of a deleted group gets GROUP_ID_NOT_FOUND. The SDK expects to be fenced, and
+        // rejoins.
+        return request == ApiKeys.TXN_OFFSET_COMMIT ? 5 : request.latestVersion();
     }
 
     @Override

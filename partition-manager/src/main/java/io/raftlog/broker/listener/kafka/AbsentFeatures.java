@@ -53,6 +53,10 @@ final class AbsentFeatures {
                 Errors.CLUSTER_AUTHORIZATION_FAILED,
                 "only Kafka's brokers send this request",
                 SHARE_GROUP_STATE.toArray(ApiKeys[]::new));
+        apis.refuse(
+                Errors.UNSUPPORTED_VERSION,
+                "raftlog stores no descriptions of topologies",
+                ApiKeys.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE);
     }
 
     /** Kafka refuses a caller without a login before it looks whether tokens are enabled. */

@@ -27,7 +27,8 @@ import org.apache.kafka.server.common.TransactionVersion;
 record Features(int clusterLevel) {
     private static final Map<String, Short> SUPPORTED = new TreeMap<>(Map.of(
             MetadataVersion.FEATURE_NAME,
-            MetadataVersion.IBP_4_3_IV0.featureLevel(),
+            // The later levels of 4.4 promise address ranges in ACLs, and the unregistration of controllers.
+            MetadataVersion.IBP_4_4_IV0.featureLevel(),
             GroupVersion.FEATURE_NAME,
             GroupVersion.GV_1.featureLevel(),
             ShareVersion.FEATURE_NAME,

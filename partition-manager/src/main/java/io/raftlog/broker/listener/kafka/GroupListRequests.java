@@ -36,6 +36,7 @@ import org.apache.kafka.common.requests.ListGroupsRequest;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.ShareGroupDescribeRequest;
 import org.apache.kafka.common.requests.StreamsGroupDescribeRequest;
+import org.apache.kafka.common.requests.StreamsGroupDescribeResponse;
 import org.apache.kafka.common.utils.Utils;
 
 /**
@@ -259,6 +260,11 @@ final class GroupListRequests {
                                             .flatMap(topology -> Stream.ofNullable(topology.subtopologies()))
                                             .flatMap(List::stream)
                                             .flatMap(GroupListRequests::topics));
+                            if (request.data().includeTopologyDescription()
+                                    && group.errorCode() == Errors.NONE.code()) {
+                                group.setTopologyDescriptionStatus(
+                                        StreamsGroupDescribeResponse.TOPOLOGY_DESCRIPTION_STATUS_NOT_STORED);
+                            }
                             return hidden.isFailure()
                                     ? refuse.apply(group.groupId(), hidden)
                                     : group.setAuthorizedOperations(operations(

@@ -136,11 +136,14 @@ final class GroupRequests {
         List<String> allowed = new ArrayList<>();
         List<DeletableGroupResult> denied = new ArrayList<>();
         for (String id : new LinkedHashSet<>(request.data().groupsNames())) {
-            Errors error = access.check(DELETE.group(id));
-            if (error == Errors.NONE) {
+            ApiError error = access.explain(DELETE.group(id));
+            if (error.isSuccess()) {
                 allowed.add(id);
             } else {
-                denied.add(new DeletableGroupResult().setGroupId(id).setErrorCode(error.code()));
+                denied.add(new DeletableGroupResult()
+                        .setGroupId(id)
+                        .setErrorCode(error.error().code())
+                        .setErrorMessage(error.message()));
             }
         }
         return groups.delete(allowed).thenApply(response -> {

@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -30,7 +31,7 @@ import org.apache.kafka.common.requests.UpdateFeaturesRequest;
 
 /**
  * Maps API keys to endpoints, and passes every request through the {@link Api}. The supported request versions are
- * those of Kafka 4.3.
+ * those of Kafka 4.4.
  *
  * <p>Endpoints are registered before the first request; the object is thread-safe from then on.
  */
@@ -38,6 +39,8 @@ final class KafkaApis {
     private final Map<ApiKeys, Supplier<KafkaEndpoint>> endpoints = new EnumMap<>(ApiKeys.class);
     private final Api api;
     private final KeyedExecutor bulk;
+    private final String clusterId;
+    private final int nodeId;
     private final IntSupplier clusterLevel;
     private Consumer<String> onDisconnect = connectionId -> {};
 
@@ -45,9 +48,11 @@ final class KafkaApis {
      * @param clusterLevel the cluster level in this node's copy of the metadata
      * @param bulk parses and starts each {@link BulkRequest}
      */
-    KafkaApis(Api api, IntSupplier clusterLevel, Executor bulk) {
+    KafkaApis(Api api, String clusterId, int nodeId, IntSupplier clusterLevel, Executor bulk) {
         this.bulk = new KeyedExecutor(bulk);
         this.api = api;
+        this.clusterId = clusterId;
+        this.nodeId = nodeId;
         this.clusterLevel = clusterLevel;
         this.<ApiVersionsRequest>serve(
                 ApiKeys.API_VERSIONS,
@@ -154,6 +159,8 @@ final class KafkaApis {
             response.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
         } else if (!request.isValid()) {
             return response.setErrorCode(Errors.INVALID_REQUEST.code());
+        } else if (isMisrouted(request.data())) {
+            return response.setErrorCode(Errors.REBOOTSTRAP_REQUIRED.code());
         }
         for (ApiKeys key : endpoints.keySet()) {
             response.apiKeys()
@@ -163,6 +170,11 @@ final class KafkaApis {
                             .setMaxVersion(key.latestVersion(false)));
         }
         return new Features(clusterLevel.getAsInt()).addTo(response);
+    }
+
+    /** Whether the client expects another node at this address, because its metadata is stale (KIP-1242). */
+    private boolean isMisrouted(ApiVersionsRequestData request) {
+        return request.clusterId() != null && !(request.clusterId().equals(clusterId) && request.nodeId() == nodeId);
     }
 
     /**

@@ -102,8 +102,12 @@ public final class KafkaListener implements AutoCloseable {
     }
 
     static KafkaApis apis(KafkaBackend backend, FetchRequests fetches, InstantSource clock) {
-        KafkaApis apis =
-                new KafkaApis(backend.api(), () -> backend.metadata().image().level(), backend.executor());
+        KafkaApis apis = new KafkaApis(
+                backend.api(),
+                backend.config().clusterId(),
+                backend.nodeId(),
+                () -> backend.metadata().image().level(),
+                backend.executor());
         new MetadataRequests(backend).serveIn(apis);
         new TransactionRequests(backend).serveIn(apis);
         new TransactionListRequests(backend, clock).serveIn(apis);

@@ -34,6 +34,7 @@ import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupTopologyDescriptionUpdateRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -91,6 +92,9 @@ final class KafkaPermissions {
                 ApiKeys.STREAMS_GROUP_HEARTBEAT,
                 (StreamsGroupHeartbeatRequestData request) ->
                         subscribes(request.groupId(), KafkaGroups.topics(request)));
+        add(
+                ApiKeys.STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE,
+                (StreamsGroupTopologyDescriptionUpdateRequestData request) -> List.of(READ.group(request.groupId())));
         add(
                 ApiKeys.OFFSET_COMMIT,
                 (OffsetCommitRequestData request) -> List.of(
@@ -164,7 +168,8 @@ final class KafkaPermissions {
                 ApiKeys.UPDATE_FEATURES,
                 ApiKeys.WRITE_TXN_MARKERS,
                 ApiKeys.ADD_RAFT_VOTER,
-                ApiKeys.REMOVE_RAFT_VOTER);
+                ApiKeys.REMOVE_RAFT_VOTER,
+                ApiKeys.UNREGISTER_CONTROLLER);
         fixed(
                 List.of(ALTER.security()),
                 Errors.NOT_CONTROLLER,

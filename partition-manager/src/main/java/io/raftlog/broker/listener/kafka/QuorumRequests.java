@@ -22,6 +22,8 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AddRaftVoterRequest;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
 import org.apache.kafka.common.requests.RemoveRaftVoterRequest;
+import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.requests.UnregisterControllerRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +53,16 @@ final class QuorumRequests {
         apis.<RemoveRaftVoterRequest>serve(
                 ApiKeys.REMOVE_RAFT_VOTER,
                 (context, request) -> refuseChange(request, request.data().clusterId()));
+        apis.serve(ApiKeys.UNREGISTER_CONTROLLER, this::unregister);
+    }
+
+    private CompletableFuture<ApiMessage> unregister(RequestContext context, UnregisterControllerRequest request) {
+        int id = request.data().controllerId();
+        return backend.metadata().image().node(id).isPresent()
+                ? refuseChange(request, null)
+                : CompletableFuture.completedFuture(request.getErrorResponse(
+                                Errors.CONTROLLER_ID_NOT_REGISTERED.exception("the cluster has no node " + id))
+                        .data());
     }
 
     private CompletableFuture<ApiMessage> refuseChange(AbstractRequest request, @Nullable String clusterId) {

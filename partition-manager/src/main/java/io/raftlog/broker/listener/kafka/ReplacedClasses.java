@@ -3,9 +3,9 @@ package io.raftlog.broker.listener.kafka;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.protocol.ErrorCode;
 import java.util.List;
-import org.apache.kafka.common.utils.ImplicitLinkedHashCollection;
-import org.apache.kafka.common.utils.ImplicitLinkedHashMultiCollection;
-import org.apache.kafka.common.utils.RaftlogReplacement;
+import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection;
+import org.apache.kafka.common.utils.internals.ImplicitLinkedHashMultiCollection;
+import org.apache.kafka.common.utils.internals.RaftlogReplacement;
 
 /** Checks that raftlog's replacements of Kafka's classes are loaded. That depends on the order of the class path. */
 public final class ReplacedClasses {

@@ -21,7 +21,7 @@ class FailedStartTest {
         groups.world.onOpen = () -> {
             reported.addAll(groups.coordinator().notices());
             if (reported.isEmpty()) {
-                throw new NoClassDefFoundError("org/apache/kafka/common/utils/LogContext");
+                throw new NoClassDefFoundError("org/apache/kafka/common/utils/internals/LogContext");
             }
         };
 

@@ -47,6 +47,7 @@ import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Endpoint
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.KeyValue;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskIds;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskOffset;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Topology;
 import org.apache.kafka.common.message.SyncGroupRequestData;
@@ -256,7 +257,10 @@ class HostileGroupRequestsProperties {
             if (epoch == 0 || !oneIn(4)) {
                 request.setActiveTasks(epoch == 0 ? List.of() : list(1, this::tasks))
                         .setStandbyTasks(epoch == 0 ? List.of() : list(0, this::tasks))
-                        .setWarmupTasks(List.of());
+                        .setWarmupTasks(epoch == 0 ? List.of() : list(0, this::tasks));
+            }
+            if (oneIn(2)) {
+                request.setTaskOffsets(list(1, this::taskOffset)).setTaskEndOffsets(list(1, this::taskOffset));
             }
             send(kafka.streamsHeartbeat(latest(ApiKeys.STREAMS_GROUP_HEARTBEAT), request, topic -> true)
                     .thenAccept(result -> learn(member, result.data().memberEpoch())));
@@ -287,6 +291,13 @@ class HostileGroupRequestsProperties {
 
         private TaskIds tasks(int index) {
             return new TaskIds().setSubtopologyId(String.valueOf(number(index))).setPartitions(list(1, this::number));
+        }
+
+        private TaskOffset taskOffset(int index) {
+            return new TaskOffset()
+                    .setSubtopologyId(String.valueOf(number(0)))
+                    .setPartition(number(index))
+                    .setOffset(number(0));
         }
 
         private KeyValue keyValue() {

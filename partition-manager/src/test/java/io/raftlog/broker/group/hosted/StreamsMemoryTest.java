@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.KeyValue;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskOffset;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Topology;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -89,6 +91,48 @@ class StreamsMemoryTest extends KafkaGroupRequests {
         Topology topology = topology(200, ID_CHARS);
         assertThat(send(joining(topology)).errorCode()).isEqualTo(Errors.POLICY_VIOLATION.code());
         return new WeakReference<>(topology.subtopologies().get(0).subtopologyId());
+    }
+
+    @Test
+    void offsetsOfTasksAreKeptOnlyWhileThereIsRoom() {
+        limit();
+        send(joining(topology(1, 1)));
+
+        for (int member = 0; member < 10; member++) {
+            var join = joining(topology(1, 1)).setMemberId("member" + member).setTaskOffsets(taskOffsets(1_000));
+            assertThat(send(join).errorCode()).isEqualTo(Errors.NONE.code());
+        }
+
+        assertThat(groups.await(kafka.describeStreamsGroups(List.of(GROUP)))
+                        .getFirst()
+                        .members())
+                .filteredOn(member -> !member.taskOffsets().isEmpty())
+                .hasSizeBetween(1, 2);
+    }
+
+    @Test
+    void theOffsetsOfTasksOfARefusedJoinAreFreed() {
+        limit();
+        send(joining(topology(1, 1)));
+        List<KeyValue> tags = IntStream.range(0, 10_000)
+                .mapToObj(tag -> new KeyValue().setKey("" + tag))
+                .toList();
+        var refused = joining(topology(1, 1)).setMemberId("refused").setClientTags(tags);
+        assertThat(send(refused.setTaskOffsets(taskOffsets(1_500))).errorCode())
+                .isEqualTo(Errors.POLICY_VIOLATION.code());
+
+        send(joining(topology(1, 1)).setMemberId("next").setTaskOffsets(taskOffsets(1_500)));
+
+        assertThat(groups.await(kafka.describeStreamsGroups(List.of(GROUP)))
+                        .getFirst()
+                        .members())
+                .anyMatch(member -> member.taskOffsets().size() == 1_500);
+    }
+
+    private static List<TaskOffset> taskOffsets(int tasks) {
+        return IntStream.range(0, tasks)
+                .mapToObj(task -> new TaskOffset().setSubtopologyId("0").setPartition(task))
+                .toList();
     }
 
     @Test

@@ -93,6 +93,8 @@ class KafkaConnectionTest {
                     new ClientQuotas(() -> quotas, NodeMeter.NONE, () -> nowNanos),
                     gate,
                     NodeMeter.NONE),
+            "cluster",
+            1,
             () -> 1,
             task -> bulkThread.execute(task));
     private final Queue<Runnable> checks = new ArrayDeque<>();

@@ -37,8 +37,8 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
-import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.LogContext;
 
 /**
  * Sends raw fetches to the leaders of a Kafka cluster. {@code KafkaConsumer} would hide the batches and their codec, but its
@@ -78,9 +78,10 @@ final class KafkaFetcher implements Fetcher {
                 METADATA_MAX_AGE.toMillis(),
                 log,
                 new ClusterResourceListeners());
-        metadata.bootstrap(ClientUtils.parseAndValidateAddresses(config));
+        List<String> servers = config.getList(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG);
+        ClientUtils.maybeBootstrapMetadataSynchronously(config, servers, metadata);
         network = ClientUtils.createNetworkClient(
-                config, metrics, "mirror", log, new ApiVersions(), Time.SYSTEM, 2, metadata, null, null);
+                config, servers, metrics, "mirror", log, new ApiVersions(), Time.SYSTEM, 2, metadata, null, null);
     }
 
     @Override

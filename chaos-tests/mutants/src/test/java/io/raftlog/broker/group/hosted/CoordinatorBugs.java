@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.StaleMemberEpochException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
 import org.apache.kafka.coordinator.common.runtime.CoordinatorResult;
 import org.apache.kafka.coordinator.group.GroupCoordinatorRecordHelpers;
@@ -31,6 +33,11 @@ public final class CoordinatorBugs {
     public static boolean anyPhase(
             GroupLogPartition.OffsetTransactions transactions, long producerId, short producerEpoch, Phase phase) {
         return true;
+    }
+
+    /** Commits a transactional offset by the topic's name only. */
+    public static TxnOffsetCommitRequestTopic withoutTopicId(TxnOffsetCommitRequestTopic topic, Uuid id) {
+        return topic;
     }
 
     /** Keeps the pending transactional records of a key when a tombstone deletes the key. */

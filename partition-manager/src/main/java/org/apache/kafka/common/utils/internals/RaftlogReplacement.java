@@ -1,4 +1,4 @@
-package org.apache.kafka.common.utils;
+package org.apache.kafka.common.utils.internals;
 
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;

@@ -3,6 +3,6 @@
  * docs/design/budgets.md.
  */
 @NullMarked
-package org.apache.kafka.common.utils;
+package org.apache.kafka.common.utils.internals;
 
 import org.jspecify.annotations.NullMarked;
