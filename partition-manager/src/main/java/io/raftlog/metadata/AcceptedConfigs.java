@@ -48,6 +48,12 @@ final class AcceptedConfigs {
                 false,
                 null,
                 "a replica that lacks acknowledged records never leads");
+        fixed(
+                TopicConfig.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG,
+                BOOLEAN,
+                false,
+                null,
+                "the cluster does not write to dead letter topics");
         fixed(TopicConfig.PREALLOCATE_CONFIG, BOOLEAN, false, null, "a segment's file grows as it is written");
         fixed(
                 TopicConfig.INDEX_INTERVAL_BYTES_CONFIG,

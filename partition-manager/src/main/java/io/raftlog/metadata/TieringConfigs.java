@@ -24,11 +24,17 @@ public final class TieringConfigs {
     private static final String DELETE_ON_DISABLE = TopicConfig.REMOTE_LOG_DELETE_ON_DISABLE_CONFIG;
     private static final String LOCAL_MS = TopicConfig.LOCAL_LOG_RETENTION_MS_CONFIG;
     private static final String LOCAL_BYTES = TopicConfig.LOCAL_LOG_RETENTION_BYTES_CONFIG;
+    private static final String LAG_MS = TopicConfig.REMOTE_COPY_LAG_MS_CONFIG;
+    private static final String LAG_BYTES = TopicConfig.REMOTE_COPY_LAG_BYTES_CONFIG;
 
-    public static final Set<String> KEYS = Set.of(ENABLE, COPY_DISABLE, DELETE_ON_DISABLE, LOCAL_MS, LOCAL_BYTES);
+    public static final Set<String> KEYS =
+            Set.of(ENABLE, COPY_DISABLE, DELETE_ON_DISABLE, LOCAL_MS, LOCAL_BYTES, LAG_MS, LAG_BYTES);
 
     /** The value of a local retention that equals the total one. */
     private static final long AS_TOTAL = -2;
+
+    /** The value of a copy lag that equals the local retention. */
+    private static final long AS_LOCAL = -1;
 
     private TieringConfigs() {}
 
@@ -53,6 +59,20 @@ public final class TieringConfigs {
                         atLeast(AS_TOTAL),
                         Importance.MEDIUM,
                         "How many bytes of each partition a tiered topic keeps on the nodes' disks. -2: as retention.bytes. -1: no limit.")
+                .define(
+                        LAG_MS,
+                        LONG,
+                        0L,
+                        atLeast(AS_LOCAL),
+                        Importance.LOW,
+                        "A sealed segment is uploaded once its newest record is this old, or remote.copy.lag.bytes is reached. 0: at once. -1: as local.retention.ms. A disk that is nearly full does not wait.")
+                .define(
+                        LAG_BYTES,
+                        LONG,
+                        AS_LOCAL,
+                        atLeast(AS_LOCAL),
+                        Importance.LOW,
+                        "A sealed segment is uploaded once this many bytes follow it, or remote.copy.lag.ms is reached. 0: at once. -1: as local.retention.bytes.")
                 .define(
                         COPY_DISABLE,
                         BOOLEAN,
@@ -85,13 +105,24 @@ public final class TieringConfigs {
     public static TieringPolicy policy(Map<String, String> configs) {
         if (!isTiered(configs)) {
             return isSet(configs, DELETE_ON_DISABLE)
-                    ? new TieringPolicy(TieringPolicy.Mode.DELETE, TieringPolicy.OFF.localRetention())
+                    ? new TieringPolicy(
+                            TieringPolicy.Mode.DELETE, TieringPolicy.OFF.localRetention(), TieringPolicy.OFF.copyLag())
                     : TieringPolicy.OFF;
         }
         Map<String, Object> values = TopicConfigs.values(configs);
         return new TieringPolicy(
                 isSet(configs, COPY_DISABLE) ? TieringPolicy.Mode.READ_ONLY : TieringPolicy.Mode.ON,
-                new RetentionPolicy(local(values, LOCAL_MS), local(values, LOCAL_BYTES)));
+                new RetentionPolicy(local(values, LOCAL_MS), local(values, LOCAL_BYTES)),
+                new RetentionPolicy(lag(values, LOCAL_MS), lag(values, LOCAL_BYTES)));
+    }
+
+    private static String lagKey(String localKey) {
+        return localKey.equals(LOCAL_MS) ? LAG_MS : LAG_BYTES;
+    }
+
+    private static long lag(Map<String, Object> values, String localKey) {
+        long lag = (Long) Objects.requireNonNull(values.get(lagKey(localKey)));
+        return lag == AS_LOCAL ? local(values, localKey) : lag;
     }
 
     private static String totalKey(String localKey) {
@@ -136,6 +167,11 @@ public final class TieringConfigs {
             if (own.containsKey(key) && total >= 0 && (local < 0 || local > total)) {
                 return invalid(
                         key + " " + local + " is more than " + totalKey(key) + " " + total,
+                        "lower the first, or raise the second");
+            }
+            if (own.containsKey(lagKey(key)) && local >= 0 && lag(values, key) > local) {
+                return invalid(
+                        lagKey(key) + " " + lag(values, key) + " is more than " + key + " " + local,
                         "lower the first, or raise the second");
             }
             if (isSet(after, COPY_DISABLE) && local != total) {

@@ -217,10 +217,15 @@ public final class TopicConfigs {
 
     /**
      * The lowest cluster level at which all nodes know a key. Below it the key is refused, because some nodes would ignore
-     * it. All that 0.9.0 lacks is of level 2. Once that level is released, a new key names the next one here.
+     * it. Any other key that 0.9.0 lacks is of level 2, so a new key must be named here.
      */
     static int minLevel(String key) {
-        return Level1Policy.INSTANCE.checkKey(key).isEmpty() ? 1 : 2;
+        return switch (key) {
+            case TopicConfig.REMOTE_COPY_LAG_MS_CONFIG,
+                    TopicConfig.REMOTE_COPY_LAG_BYTES_CONFIG,
+                    TopicConfig.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE_CONFIG -> 3;
+            default -> Level1Policy.INSTANCE.checkKey(key).isEmpty() ? 1 : 2;
+        };
     }
 
     /** Like {@link #minLevel(String)}, for the keys and values of valid settings. */

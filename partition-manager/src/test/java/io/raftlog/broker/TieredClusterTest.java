@@ -683,6 +683,20 @@ class TieredClusterTest {
     }
 
     @Test
+    void onlyTheSegmentsBeyondTheCopyLagAreUploaded() throws Exception {
+        start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1", "remote.copy.lag.ms", "3600000"));
+        for (int records = 1; records <= 2; records++) {
+            produce();
+            eventually().until(() -> segments(1).last() == nodes.endOffset(orders));
+        }
+        assertThat(objects()).isEmpty();
+
+        nodes.setConfig("orders", "remote.copy.lag.bytes", "1");
+
+        assertThat(eventually().until(this::uploadedEnd, end -> end > 0)).isEqualTo(1);
+    }
+
+    @Test
     void endingTieringNeedsConsentAndDeletesWhatIsOnlyInTheBucket() throws Exception {
         start(1, TIERED);
         produce();

@@ -8,6 +8,7 @@ import io.raftlog.partition.ReplicaTiering;
 import io.raftlog.protocol.Refusal;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -36,6 +37,10 @@ class TieringConfigsTest {
             '' | ON | remote.log.delete.on.disable=true | DELETE
             '' | ON | ON remote.log.copy.disable=true | READ_ONLY
             '' | ON | ON remote.log.copy.disable=true local.retention.ms=1 | cannot be honoured
+            '' | '' | ON remote.copy.lag.ms=2 local.retention.ms=1 | is more than
+            '' | '' | ON remote.copy.lag.bytes=2 retention.bytes=1 | is more than
+            '' | '' | ON remote.copy.lag.ms=2 retention.ms=-1 | ON
+            ON remote.copy.lag.ms=2 | '' | retention.ms=1 | ON
             """)
     void theRulesAreKafkas(String defaults, String before, String own, String outcome) {
         Map<String, String> after = TopicConfigs.inherit(configs(own), configs(defaults));
@@ -49,6 +54,35 @@ class TieringConfigsTest {
     @Test
     void tieringNeedsTheSecondLevel() {
         assertThat(TopicConfigs.minLevel(configs("ON"), 3)).isEqualTo(ReplicaTiering.LEVEL);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            remote.copy.lag.ms=9000 | 0
+            remote.copy.lag.ms=2500 | 20
+            remote.copy.lag.ms=9000 remote.copy.lag.bytes=300 | 10
+            remote.copy.lag.ms=-1 local.retention.ms=3500 | 10
+            remote.copy.lag.ms=-1 retention.ms=-1 | 0
+            remote.copy.lag.ms=9000 local.retention.ms=1500 | 30
+            """)
+    void aSegmentIsDueForUploadAfterEitherLagOrItsLocalRetention(String set, long dueBelow) {
+        List<SegmentInfo> segments = LongStream.rangeClosed(1, 4)
+                .mapToObj(n -> new SegmentInfo(10 * n - 10, 10 * n, 100, 1_000 * n, 1_000 * n, n == 4))
+                .toList();
+
+        assertThat(TieringConfigs.policy(configs("ON " + set)).uploadEndOffset(segments, 5_000))
+                .isEqualTo(dueBelow);
+    }
+
+    @Test
+    void uploadsWaitOnlyIfNeitherLagIsZero() {
+        assertThat(List.of(
+                        "",
+                        "remote.copy.lag.bytes=1",
+                        "remote.copy.lag.ms=1 remote.copy.lag.bytes=0",
+                        "remote.copy.lag.ms=1"))
+                .map(set -> TieringConfigs.policy(configs("ON " + set)).hasCopyLag())
+                .containsExactly(false, false, false, true);
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.storage.internals.log.LogConfig;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -77,6 +78,19 @@ class TopicProposalTest {
                         .isEqualTo(TopicConfigs.minLevel(key.name) <= level ? null : ErrorCode.LEVEL_TOO_LOW);
             }
         }
+    }
+
+    @Test
+    void everySettingOfKafkasTopicsIsDefined() {
+        assertThat(TopicConfigs.definitions().names()).containsAll(LogConfig.nonInternalConfigNames());
+    }
+
+    /** A node of 0.10.0 would ignore a key that was added later, so such a key must not get level 2 by default. */
+    @Test
+    void theReleasedLevelsGetNoNewKeys() {
+        assertThat(TopicConfigs.definitions().names())
+                .filteredOn(key -> TopicConfigs.minLevel(key) <= 2)
+                .hasSize(37);
     }
 
     /** A node could not open the partitions of a topic whose settings it cannot parse. */

@@ -16,14 +16,14 @@ public enum Format {
      * A snapshot of the metadata, both as a file and as sent to another node. Every level gives it a new version, because
      * an older node takes an unknown level in a file of a known version for damage, and quarantines the metadata.
      */
-    METADATA_SNAPSHOT(1, 2),
+    METADATA_SNAPSHOT(1, 2, 3),
     /** A command in the Raft log of a partition. Version 2 may raise the level of its queues, truncate, and change remote segments. */
     PARTITION_COMMAND(1, 2),
     /** The checkpoint of a partition, as a file and in a seed. Version 2 may have packed queues and remote segments. */
     PARTITION_CHECKPOINT(1, 2);
 
     /** The highest level that this build can read and write. */
-    public static final int NEWEST_LEVEL = 2;
+    public static final int NEWEST_LEVEL = 3;
 
     @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list.
     private final List<Integer> byLevel;

@@ -8,10 +8,12 @@ import java.util.List;
  * <p>Immutable.
  *
  * @param localRetention how long a replica keeps the segments that are in the bucket
+ * @param copyLag how long the upload of a sealed segment waits: until this retention would delete it
  */
-public record TieringPolicy(Mode mode, RetentionPolicy localRetention) {
+public record TieringPolicy(Mode mode, RetentionPolicy localRetention, RetentionPolicy copyLag) {
     /** The policy of a topic that is not tiered. */
-    public static final TieringPolicy OFF = new TieringPolicy(Mode.OFF, new RetentionPolicy(-1, -1));
+    public static final TieringPolicy OFF =
+            new TieringPolicy(Mode.OFF, new RetentionPolicy(-1, -1), new RetentionPolicy(0, 0));
 
     /** A timestamp that is further in the future keeps no segment on the disk. */
     private static final long MAX_AHEAD_MS = 3_600_000;
@@ -36,11 +38,29 @@ public record TieringPolicy(Mode mode, RetentionPolicy localRetention) {
      * @param segments all local segments, in order
      */
     public long localStartOffset(List<SegmentInfo> segments, long nowMs) {
+        return startOffset(localRetention, segments, nowMs);
+    }
+
+    /**
+     * The offset below which sealed segments are due for upload. The lag never keeps a segment beyond its local retention.
+     *
+     * @param segments all local segments, in order
+     */
+    public long uploadEndOffset(List<SegmentInfo> segments, long nowMs) {
+        return Math.max(startOffset(copyLag, segments, nowMs), localStartOffset(segments, nowMs));
+    }
+
+    /** Whether uploads wait at all. */
+    public boolean hasCopyLag() {
+        return copyLag.retentionMs() != 0 && copyLag.retentionBytes() != 0;
+    }
+
+    private static long startOffset(RetentionPolicy retention, List<SegmentInfo> segments, long nowMs) {
         List<SegmentInfo> plausible = segments.stream()
                 .map(each -> each.maxTimestamp() - nowMs <= MAX_AHEAD_MS
                         ? each
                         : new SegmentInfo(each.baseOffset(), each.nextOffset(), each.sizeBytes(), 0, 0, each.active()))
                 .toList();
-        return localRetention.startOffset(plausible, segments.get(0).baseOffset(), Long.MAX_VALUE, nowMs);
+        return retention.startOffset(plausible, segments.get(0).baseOffset(), Long.MAX_VALUE, nowMs);
     }
 }

@@ -197,15 +197,19 @@ public final class ReplicaTiering {
         long committedEnd = files.applied().nextOffset();
         AppliedCommands.Start start = files.applied().start();
         long from = Math.max(start.offset(), start.remote().endOffset());
-        long to = log.segmentBaseOf(stable);
-        if (maintainer.tiering().mode() != TieringPolicy.Mode.ON
+        TieringPolicy policy = maintainer.tiering();
+        long due = policy.hasCopyLag() && !context.diskIsShort()
+                ? Math.min(stable, policy.uploadEndOffset(log.segments(), context.nowMs()))
+                : stable;
+        long to = log.segmentBaseOf(due);
+        if (policy.mode() != TieringPolicy.Mode.ON
                 || to <= from
                 || files.writes().hasUnwrittenBelow(committedEnd)) {
             return false;
         }
         if (!maintainer.isBelowRemoteLimit()
                 && !context.diskIsShort()
-                && pendingBytes(log, start, stable)
+                && pendingBytes(log, start, due)
                         < Math.min(RemoteUpload.MAX_BYTES / 2, start.remote().sizeBytes() / UPLOAD_FRACTION)) {
             return false;
         }

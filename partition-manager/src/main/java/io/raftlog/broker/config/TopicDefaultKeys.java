@@ -13,9 +13,9 @@ import java.util.regex.Pattern;
 public final class TopicDefaultKeys {
     private static final Set<String> TOPIC_KEYS =
             Set.copyOf(TopicConfigs.definitions().names());
-    private static final Pattern WITHOUT_DEFAULT = Pattern.compile("(leader|follower|mirror)\\..*");
+    private static final Pattern WITHOUT_DEFAULT = Pattern.compile("(leader|follower|mirror|errors)\\..*");
     /** Kafka has no default for these. They have one here, under the topic's name, so that all topics can be tiered. */
-    private static final String OWN_DEFAULT_PREFIX = "remote.";
+    private static final Pattern OWN_DEFAULT = Pattern.compile("remote\\.(storage|log)\\..*");
 
     private static final Pattern SAME_NAME =
             Pattern.compile("(compression|unclean|min\\.insync|max\\.decompressed)\\..*");
@@ -38,7 +38,8 @@ public final class TopicDefaultKeys {
 
     /** The broker's name of a topic setting; empty if Kafka has no default for it. */
     public static Optional<String> brokerKey(String topicKey) {
-        return WITHOUT_DEFAULT.matcher(topicKey).matches() || topicKey.startsWith(OWN_DEFAULT_PREFIX)
+        return WITHOUT_DEFAULT.matcher(topicKey).matches()
+                        || OWN_DEFAULT.matcher(topicKey).matches()
                 ? Optional.empty()
                 : Optional.of(
                         SAME_NAME.matcher(topicKey).matches()
@@ -49,7 +50,7 @@ public final class TopicDefaultKeys {
     /** The topic's name of a default, given either name. As in Kafka, names in hours or minutes are not dynamic. */
     public static Optional<String> topicKey(String key) {
         return TOPIC_KEYS.stream()
-                .filter(each -> each.startsWith(OWN_DEFAULT_PREFIX)
+                .filter(each -> OWN_DEFAULT.matcher(each).matches()
                         ? each.equals(key)
                         : brokerKey(each)
                                 .filter(name -> name.equals(key) || each.equals(key))
