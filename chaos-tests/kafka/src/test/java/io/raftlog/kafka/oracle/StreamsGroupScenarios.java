@@ -23,6 +23,7 @@ final class StreamsGroupScenarios {
     private final Session s;
     private final String group;
     private final String memberId;
+    private final boolean isStatic;
     private int epoch;
     private List<TaskIds> active = List.of();
 
@@ -30,6 +31,7 @@ final class StreamsGroupScenarios {
         this.s = s;
         this.group = s.name("g");
         this.memberId = memberId;
+        this.isStatic = s.oneIn(3);
     }
 
     /**
@@ -132,7 +134,7 @@ final class StreamsGroupScenarios {
     }
 
     private void heartbeat() {
-        var request = joinRequest(s, group, memberId);
+        var request = joinRequest(s, group, memberId).setInstanceId(isStatic ? memberId : null);
         if (epoch > 0) {
             request.setTopology(null).setMemberEpoch(s.mostly(epoch, epoch + 1)).setActiveTasks(active);
         }
@@ -157,7 +159,8 @@ final class StreamsGroupScenarios {
         s.send(new StreamsGroupHeartbeatRequestData()
                 .setGroupId(group)
                 .setMemberId(memberId)
-                .setMemberEpoch(-1)
+                .setInstanceId(isStatic ? memberId : null)
+                .setMemberEpoch(isStatic ? s.anyOf(-1, -2) : -1)
                 .setShutdownApplication(s.oneIn(3)));
         epoch = 0;
     }

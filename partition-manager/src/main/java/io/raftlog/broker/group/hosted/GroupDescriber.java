@@ -262,7 +262,7 @@ final class GroupDescriber {
                         .toList())
                 .build();
         Stream<GroupMember> members = group.members().stream()
-                .map(member -> member(member.memberId(), null, member.clientId(), member.clientHost())
+                .map(member -> member(member.memberId(), member.instanceId(), member.clientId(), member.clientHost())
                         .setMemberEpoch(member.memberEpoch())
                         .setSubscription(subscription)
                         .addAllAssigned(taskPartitions(member.assignment().activeTasks(), sources))

@@ -373,7 +373,10 @@ final class GroupIndex {
             }
             case StreamsGroupMemberMetadataKey member -> {
                 if (value instanceof StreamsGroupMemberMetadataValue streams) {
-                    members.put(member.groupId(), member.memberId(), new Member("", streams.clientId()));
+                    members.put(
+                            member.groupId(),
+                            member.memberId(),
+                            new Member(Objects.requireNonNullElse(streams.instanceId(), ""), streams.clientId()));
                 } else {
                     members.remove(member.groupId(), member.memberId());
                 }

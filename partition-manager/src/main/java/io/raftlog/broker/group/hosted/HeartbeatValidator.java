@@ -50,6 +50,9 @@ final class HeartbeatValidator {
      */
     private static final int MAX_SUBTOPOLOGY_ID_CHARS = 255;
 
+    /** Below this cluster level, the next coordinator may be one that refuses the static members of a streams group. */
+    private static final int STATIC_STREAMS_LEVEL = 3;
+
     private HeartbeatValidator() {}
 
     /** @param assignors the names of the coordinator's assignors */
@@ -99,7 +102,7 @@ final class HeartbeatValidator {
         }
     }
 
-    static void validate(StreamsGroupHeartbeatRequestData request) {
+    static void validate(StreamsGroupHeartbeatRequestData request, int clusterLevel) {
         List<Subtopology> subtopologies =
                 request.topology() == null ? List.of() : request.topology().subtopologies();
         require(
@@ -112,7 +115,13 @@ final class HeartbeatValidator {
                 subtopologies.stream().allMatch(one -> one.subtopologyId().length() <= MAX_SUBTOPOLOGY_ID_CHARS),
                 "a subtopology id has at most " + MAX_SUBTOPOLOGY_ID_CHARS + " characters: shorten it");
         subtopologies.stream().flatMap(HeartbeatValidator::topics).forEach(HeartbeatValidator::validateTopic);
-        requireSupported(request, subtopologies);
+        require(
+                subtopologies.stream().allMatch(one -> one.sourceTopicRegex().isEmpty()),
+                "streams groups do not support patterns of source topics: name the topics, or use group.protocol=classic");
+        require(
+                request.instanceId() == null || clusterLevel >= STATIC_STREAMS_LEVEL,
+                "static members of streams groups need cluster level " + STATIC_STREAMS_LEVEL
+                        + ": finish the upgrade of the cluster, or remove group.instance.id");
         requireNotBlank(request.memberId(), "member id");
         requireNotBlank(request.groupId(), "group id");
         requireNotBlank(request.rackId(), "rack id");
@@ -181,14 +190,6 @@ final class HeartbeatValidator {
         if (!condition) {
             throw new StreamsInvalidTopologyException("the topology " + fault);
         }
-    }
-
-    /** Refuses the parts of KIP-1071 that the Kafka library does not implement. */
-    private static void requireSupported(StreamsGroupHeartbeatRequestData request, List<Subtopology> subtopologies) {
-        require(request.instanceId() == null, "streams groups have no static members: remove group.instance.id");
-        require(
-                subtopologies.stream().allMatch(one -> one.sourceTopicRegex().isEmpty()),
-                "streams groups do not support patterns of source topics: name the topics, or use group.protocol=classic");
     }
 
     /**

@@ -307,7 +307,8 @@ public final class KafkaGroups {
                         request.groupId(),
                         request.memberId(),
                         request.memberEpoch(),
-                        () -> HeartbeatValidator.validate(request),
+                        () -> HeartbeatValidator.validate(
+                                request, images.latest().level()),
                         capacity -> {
                             capacity.requireRoomForTasks(request, images.latest());
                             capacity.admitTaskOffsets(request);

@@ -9,6 +9,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.read.ListAppender;
+import io.raftlog.format.Format;
 import io.raftlog.metadata.Commands;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -110,6 +111,7 @@ class HostileGroupRequestsProperties {
         }
 
         void run(boolean withQueues) {
+            groups.log.apply(Commands.raiseLevel(Format.NEWEST_LEVEL, Set.of(1)));
             var noDelays = Map.of("streams.initial.rebalance.delay.ms", "0", "streams.assignment.interval.ms", "0");
             groups.log.apply(Commands.alterGroupConfigs(GROUP, oneIn(4) ? Map.of() : noDelays, Set.of(), 1));
             List<Runnable> classic =
@@ -238,11 +240,12 @@ class HostileGroupRequestsProperties {
 
         private void streamsHeartbeat() {
             String member = member();
-            int epoch = mostly(epoch(member), 0, -1);
+            int epoch = mostly(epoch(member), 0, -1, -2);
             var request = new StreamsGroupHeartbeatRequestData()
                     .setGroupId(GROUP)
                     .setMemberId(member)
                     .setMemberEpoch(epoch)
+                    .setInstanceId(epoch == -2 || oneIn(2) ? mostly("instance", member) : null)
                     .setEndpointInformationEpoch(number(0))
                     .setProcessId(oneIn(8) ? null : mostly(member, "process"))
                     .setRebalanceTimeoutMs(number(10_000))

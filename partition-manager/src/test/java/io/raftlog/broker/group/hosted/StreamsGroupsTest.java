@@ -91,10 +91,55 @@ class StreamsGroupsTest extends KafkaGroupRequests {
                 .anyMatch(status -> status.statusCode() == Status.MISSING_SOURCE_TOPICS.code());
     }
 
-    /** Starts a group with one member and waits for its tasks. Returns the partition of the internal topic. */
-    private PartitionId start() {
+    @Test
+    void aStaticMemberKeepsItsTasksAcrossItsRestartAndAFailover() {
+        groups.log.apply(Commands.raiseLevel(3, Set.of(1)));
+        assignAtOnce();
+        var before = send(staticJoin("before")).data();
+        send(new StreamsGroupHeartbeatRequestData()
+                .setMemberId("before")
+                .setInstanceId("instance")
+                .setMemberEpoch(-2));
+        failOver();
+
+        var after = send(staticJoin("after")).data();
+
+        assertThat(after.activeTasks()).isNotEmpty().isEqualTo(before.activeTasks());
+        assertThat(after.memberEpoch()).isEqualTo(before.memberEpoch());
+        assertThat(groups.describe().orElseThrow().getMembersList())
+                .extracting(member -> member.getInstanceId())
+                .containsExactly("instance");
+    }
+
+    @Test
+    void aStaticMemberIsRefusedWhileAnOlderNodeCanBecomeTheCoordinator() {
+        groups.log.apply(Commands.raiseLevel(2, Set.of(1)));
+
+        assertThat(send(staticJoin("member")).data().errorMessage()).contains("need cluster level 3");
+    }
+
+    private static StreamsGroupHeartbeatRequestData staticJoin(String memberId) {
+        return new StreamsGroupHeartbeatRequestData()
+                .setMemberId(memberId)
+                .setInstanceId("instance")
+                .setProcessId("process")
+                .setRebalanceTimeoutMs(60_000)
+                .setTopology(new Topology()
+                        .setSubtopologies(
+                                List.of(new Subtopology().setSubtopologyId("0").setSourceTopics(List.of(TOPIC)))))
+                .setActiveTasks(List.of())
+                .setStandbyTasks(List.of())
+                .setWarmupTasks(List.of());
+    }
+
+    private void assignAtOnce() {
         var atOnce = Map.of("streams.initial.rebalance.delay.ms", "0", "streams.assignment.interval.ms", "0");
         groups.log.apply(Commands.alterGroupConfigs(GROUP, atOnce, Set.of(), 1));
+    }
+
+    /** Starts a group with one member and waits for its tasks. Returns the partition of the internal topic. */
+    private PartitionId start() {
+        assignAtOnce();
         var topology = new Topology()
                 .setSubtopologies(List.of(
                         new Subtopology()
@@ -119,11 +164,13 @@ class StreamsGroupsTest extends KafkaGroupRequests {
     }
 
     private StreamsGroupHeartbeatResult heartbeat(StreamsGroupHeartbeatRequestData request) {
-        var result = groups.await(kafka.streamsHeartbeat(
-                context(ApiKeys.STREAMS_GROUP_HEARTBEAT, (short) 0),
-                request.setGroupId(GROUP).setMemberId("member"),
-                topic -> true));
+        var result = send(request.setMemberId("member"));
         assertThat(Errors.forCode(result.data().errorCode())).isEqualTo(Errors.NONE);
         return result;
+    }
+
+    private StreamsGroupHeartbeatResult send(StreamsGroupHeartbeatRequestData request) {
+        return groups.await(kafka.streamsHeartbeat(
+                context(ApiKeys.STREAMS_GROUP_HEARTBEAT, (short) 0), request.setGroupId(GROUP), topic -> true));
     }
 }
