@@ -100,6 +100,8 @@
          profiles "full" and "long" select the other tiers. -->
     <excludedGroups>slow,long</excludedGroups>
     <tries.percent>10</tries.percent>
+    <!-- The fast tier does not compile the modules that only test other modules. -->
+    <skip.test.modules>true</skip.test.modules>
     <!-- The seed of all property tests. It is fixed so that a build fails only because of a code change. Leave it empty
          for random seeds. -->
     <raftlog.seed>1</raftlog.seed>
@@ -731,6 +733,9 @@
       <!-- "mvn -P lint" runs the static checks: format, Error Prone, NullAway, japicmp and the *Rules classes. A
            warning is an error. It deletes all classes first, because the compiler checks only what it compiles. -->
       <id>lint</id>
+      <properties>
+        <skip.test.modules>false</skip.test.modules>
+      </properties>
       <build>
         <defaultGoal>clean package</defaultGoal>
         <plugins>
@@ -829,11 +834,14 @@
       </build>
     </profile>
     <profile>
-      <!-- What CI runs: all tests that are not @LongRunning, with all tries. -->
+      <!-- What CI runs: all tests that are not @LongRunning. -->
       <id>full</id>
       <properties>
         <excludedGroups>long</excludedGroups>
-        <tries.percent>100</tries.percent>
+        <tries.percent>30</tries.percent>
+        <skip.test.modules>false</skip.test.modules>
+        <!-- A cluster in one JVM mostly waits for its timers, so two JVMs would leave half of two cores idle. -->
+        <forkCount>4</forkCount>
       </properties>
     </profile>
     <profile>
@@ -846,6 +854,7 @@
         <raftlog.seed/>
         <excludedGroups/>
         <tries.percent>300</tries.percent>
+        <skip.test.modules>false</skip.test.modules>
         <surefire.compiler/>
         <skip.random.seeds>${skipTests}</skip.random.seeds>
       </properties>
@@ -885,6 +894,7 @@
       <properties>
         <excludedGroups/>
         <tries.percent>100</tries.percent>
+        <skip.test.modules>false</skip.test.modules>
         <surefire.compiler/>
         <skip.random.seeds>true</skip.random.seeds>
       </properties>

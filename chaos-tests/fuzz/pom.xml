@@ -13,6 +13,7 @@
 
   <properties>
     <!-- This module has only tests. -->
+    <maven.test.skip>${skip.test.modules}</maven.test.skip>
     <jar.skipIfEmpty>true</jar.skipIfEmpty>
     <maven.install.skip>true</maven.install.skip>
   </properties>

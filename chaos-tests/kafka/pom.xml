@@ -18,6 +18,7 @@
     <!-- These tests run nodes, brokers and clients as processes, and some measure a quota in real time. -->
     <forkCount>1</forkCount>
     <!-- This module has only tests. -->
+    <maven.test.skip>${skip.test.modules}</maven.test.skip>
     <jar.skipIfEmpty>true</jar.skipIfEmpty>
     <maven.install.skip>true</maven.install.skip>
   </properties>

@@ -16,6 +16,7 @@
     <!-- One cluster under load saturates two cores. -->
     <forkCount>1</forkCount>
     <!-- This module has only tests. -->
+    <maven.test.skip>${skip.test.modules}</maven.test.skip>
     <jar.skipIfEmpty>true</jar.skipIfEmpty>
     <maven.install.skip>true</maven.install.skip>
   </properties>
