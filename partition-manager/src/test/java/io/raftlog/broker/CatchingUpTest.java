@@ -4,7 +4,7 @@ import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.protocol.v1.PartitionId;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what the nodes report while one of them downloads the records that it has missed. */
-@Slow("waits for a slow download")
+@LongRunning("waits for three slow downloads")
 @Timeout(180)
 class CatchingUpTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -45,6 +46,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Tests Kafka's wire protocol with a raw client: every request in every version, and malformed input. */
+@Slow("a node, and every version of its requests")
 class KafkaProtocolTest {
     private static TestCluster nodes;
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.TopicInfo;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -70,6 +71,7 @@ class MovedReplicasTest {
         assertThat(nodes.readAll(id)).hasSize(written.size() + 1).containsAll(written);
     }
 
+    @LongRunning("repeats a move with one replica")
     @Test
     void theOnlyReplicaOfAPartitionMoves() throws Exception {
         PartitionId id = TestClient.partition(nodes.create("lonely", 1, 1, Map.of()), 0);
@@ -88,6 +90,7 @@ class MovedReplicasTest {
                         () -> assertThat(nodes.files(outgoing).partitions()).isEmpty());
     }
 
+    @LongRunning("repeats a move with a failover")
     @Test
     void aNewLeaderCompletesTheMoveThatTheOldOneStarted() throws Exception {
         PartitionId id = nodes.createPartition("orders");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -67,6 +68,7 @@ class RebuiltReplicasTest {
         assertVotesAndHasAllRecords();
     }
 
+    @LongRunning("repeats a rebuild with other damage")
     @Test
     void aReplicaWithoutFilesIsRebuiltFromTheOthers() throws Exception {
         nodes.stop(BROKEN);
@@ -106,6 +108,7 @@ class RebuiltReplicasTest {
         nodes.create("later", 1, 1, Map.of());
     }
 
+    @LongRunning("repeats a rebuild with a second fault")
     @Test
     void aReplicaIsNotRemovedFromItsGroupWhileAnotherIsDown() throws Exception {
         nodes.stop(1);

@@ -26,6 +26,7 @@ import io.raftlog.protocol.v1.SkipLostRecordsRequest;
 import io.raftlog.protocol.v1.TruncateCopyRequest;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -149,6 +150,7 @@ class TieredClusterTest {
         }
     }
 
+    @LongRunning("moves a replica to a fourth node")
     @Test
     void aNewReplicaCopiesOnlyWhatTheLeaderHasOnItsDisk() throws Exception {
         start(3, TIERED);
@@ -412,6 +414,7 @@ class TieredClusterTest {
         assertThat(readAll()).isEqualTo(acknowledged);
     }
 
+    @LongRunning("waits until lost objects are noticed")
     @Test
     void theTrimThatGivesUpLostObjectsSparesTheRecordsOnTheDisk() throws Exception {
         start(1, TIERED);
@@ -529,6 +532,7 @@ class TieredClusterTest {
         awaitNotice(1, "that its log does not list");
     }
 
+    @LongRunning("restarts three nodes several times")
     @Test
     void aReplicaThatHasDivergedWhereTheOthersHaveOnlyTheBucketIsKeptAside() throws Exception {
         start(3, TIERED);
@@ -573,6 +577,7 @@ class TieredClusterTest {
         awaitNotice(1, "manifest-0000000099");
     }
 
+    @LongRunning("waits until a leader gives way")
     @Test
     void aNodeWithAnotherBucketUploadsNothingAndGivesWay() throws Exception {
         start(3, TIERED);
@@ -711,6 +716,7 @@ class TieredClusterTest {
         assertThat(TestClient.read(fetch(1).getBatches())).containsExactly(acknowledged.get(1));
     }
 
+    @LongRunning("waits for tiering, and then for compaction")
     @Test
     void aTopicThatWasTieredIsCompacted() throws Exception {
         start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));

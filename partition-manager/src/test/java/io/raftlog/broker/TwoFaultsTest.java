@@ -7,6 +7,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -131,6 +132,7 @@ class TwoFaultsTest {
         assertThat(nodes.readAll(orders)).isEqualTo(acknowledged);
     }
 
+    @LongRunning("repeats a rebuild with a second fault")
     @Test
     void aDamagedReplicaDoesNotBlockTheReplacementOfAnotherNode() throws Exception {
         nodes.stop(3);
@@ -148,6 +150,7 @@ class TwoFaultsTest {
         assertThat(nodes.readAll(orders)).isEqualTo(acknowledged);
     }
 
+    @LongRunning("repeats a rebuild with a second fault")
     @Test
     void aDamagedReplicaDoesNotBlockTheRemovalOfADeadNode() throws Exception {
         nodes.startNode(4);

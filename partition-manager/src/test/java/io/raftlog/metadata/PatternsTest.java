@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.re2j.PatternSyntaxException;
 import io.raftlog.protocol.Names;
+import io.raftlog.tier.Slow;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
@@ -21,6 +22,7 @@ class PatternsTest {
             "a b . ^ ( ( (?: (?P<n> (?i) ) ) ) | * + ? {9} {0} {2,7} {0,8} {5,} {03} { } [ [^ ] - [:alpha:] [: :] \\ \\Q \\E \\pL \\p{Lu} \\x{41} \\x41 \\d"
                     .split(" ", -1));
 
+    @Slow("compiles thousands of patterns")
     @Test
     void theEstimateIsNeverBelowTheCompiledSize() {
         var random = new Random(1);

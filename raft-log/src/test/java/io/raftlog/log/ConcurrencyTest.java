@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftlog.log.Batches.Batch;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
+import io.raftlog.tier.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that concurrent readers get either whole batches or an error that says the batches were removed. */
+@Slow("races threads for seconds")
 class ConcurrencyTest {
     private static final LogSettings SETTINGS = new LogSettings(4_000, 300);
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.log.compaction.CleaningResult;
 import io.raftlog.log.compaction.LogCleaner;
 import io.raftlog.record.CompressionCodec;
+import io.raftlog.tier.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks segment files with Kafka's dump tool. It always exits with success and reports index errors on standard error,
  * so its output is parsed.
  */
+@Slow("runs Kafka's dump tool")
 class KafkaDumpToolTest {
     @TempDir
     Path directory;

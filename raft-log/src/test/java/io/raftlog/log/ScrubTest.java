@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.log.disk.CrashStates;
 import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.log.disk.SimulatedDisk;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -40,6 +41,7 @@ class ScrubTest {
         assertThat(scrub(bytes -> true)).isEmpty();
     }
 
+    @Slow("scrubs once for each bit")
     @Test
     void theScrubFindsEveryFlippedBit() throws IOException {
         for (Path file : logFiles()) {

@@ -14,6 +14,7 @@ import io.raftlog.raft.RemoteFailureException;
 import io.raftlog.raft.RemoteGroupState;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.TransactionMarker;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends forged messages to a real replica of a partition. */
+@Slow("Raft servers for each test")
 class HostilePeersTest extends ScriptedPeers {
     private static final int UNKNOWN_NODE = 4;
     private static final int OTHER_UNKNOWN_NODE = 5;

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests restart, truncation and catch-up through Ratis' {@code DataApi}, on three real Raft servers. */
+@Slow("three Raft servers for each test")
 class ReplicatedPartitionTest {
     @TempDir
     Path directory;
@@ -158,7 +159,6 @@ class ReplicatedPartitionTest {
         assertThat(cluster.replica(follower).fetch(0, 1_000)).isInstanceOf(FetchResult.Refused.class);
     }
 
-    @Slow("waits until the leader steps down")
     @Test
     void aLeaderWithoutAMajorityReportsNoEndOffset() throws Exception {
         // The request fails when the leader steps down, which takes an election timeout.

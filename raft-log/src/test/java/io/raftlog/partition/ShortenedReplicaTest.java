@@ -8,6 +8,7 @@ import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.gate.Marks;
 import io.raftlog.raft.gate.StartGate;
 import io.raftlog.raft.journal.JournalFiles;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the loss of half of one replica's Raft log while the only other replica with those acknowledged writes is down.
  * Unmodified Ratis would elect the truncated replica, and the logs would diverge.
  */
+@Slow("restarts three Raft servers")
 class ShortenedReplicaTest {
     private static final int ALL_UP = 20;
     private static final int RECORDS = 100;

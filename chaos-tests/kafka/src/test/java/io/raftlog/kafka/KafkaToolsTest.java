@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,6 +118,7 @@ class KafkaToolsTest {
                 .isEqualTo("t:0:120\n");
     }
 
+    @LongRunning("runs two load generators")
     @Test
     void performance() {
         topics("--create", "--topic", "t", "--partitions", "3");

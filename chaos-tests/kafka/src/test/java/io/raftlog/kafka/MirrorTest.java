@@ -236,6 +236,7 @@ class MirrorTest {
                 .awaitOutput("busy/0 is promoted, but the source has records from offset 2 on");
     }
 
+    @LongRunning("a further mirror of the Kafka broker")
     @Test
     void anAdoptionNamesWhatItsTableLacksAndWhatAReplayWouldHarm() throws Exception {
         create("w-users", 1, Map.of("cleanup.policy", "compact"));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.io.InputStream;
@@ -84,6 +85,7 @@ class OtherLanguagesTest {
     }
 
     /** Covers the transaction protocol before KIP-890, which Kafka's Java client no longer uses. */
+    @LongRunning("repeats a failover of the coordinator in C")
     @Test
     void cWritesOneReceiptForEachPaymentThoughTheCoordinatorIsKilled(ClusterControl cluster) throws Exception {
         String program;

@@ -121,6 +121,7 @@ class QueueTest {
         assertThat(counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0));
     }
 
+    @LongRunning("waits for many retries")
     @Test
     void afterAnOutageEachDeadJobIsListedAndRetriedAndNoOtherRunsAgain(ClusterControl cluster) throws Exception {
         write(9_000);
@@ -159,6 +160,7 @@ class QueueTest {
         }
     }
 
+    @LongRunning("fills a partition to its limit")
     @Test
     void jobsThatWaitForARetryHoldUpNoOtherAndAPartitionAtItsLimitSaysSo() throws Exception {
         configure(Map.of("share.partition.max.record.locks", "100"));
@@ -238,6 +240,7 @@ class QueueTest {
         }
     }
 
+    @LongRunning("waits for a lock to expire")
     @Test
     void aWorkerKeepsItsProcessAliveAndLearnsThatItHasLostALock(ClusterControl cluster) throws Exception {
         write(1);
@@ -358,6 +361,7 @@ class QueueTest {
         }
     }
 
+    @LongRunning("waits for retention")
     @Test
     void aDeadJobIsAnnouncedBeforeRetentionTakesItAndCountedAfterwards() throws Exception {
         try (var producer = kafka.producer();
@@ -386,6 +390,7 @@ class QueueTest {
         awaitCounts(new QueueCounts(0, 0, 0, 0, 0, 1));
     }
 
+    @LongRunning("repeats a failover with workers that crash")
     @Test
     void aRecordThatCrashesItsWorkersDiesAloneThroughAFailoverAndCanBeRetried(ClusterControl cluster) throws Exception {
         configure(Map.of("share.delivery.count.limit", "3"));
@@ -497,6 +502,7 @@ class QueueTest {
         awaitCounts(new QueueCounts(0, 0, 4, 0, 0, 0));
     }
 
+    @LongRunning("waits for several timeouts")
     @Test
     void aHandlerThatHangsIsInterruptedAndItsRecordDies() throws Exception {
         write(1);

@@ -15,7 +15,6 @@ import io.raftlog.junit.RaftlogCluster;
 import io.raftlog.model.Acl;
 import io.raftlog.model.QuotaEntity;
 import io.raftlog.tier.LongRunning;
-import io.raftlog.tier.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A user's quota holds for the clients of both protocols together. */
-@Slow("a secured node, and seconds of throttled traffic")
+@LongRunning("measures throttled traffic in real time, on a machine of its own")
 @RaftlogCluster(nodes = 1, secure = true)
 class QuotaTest {
     private static final String TOPIC = "events";
@@ -90,7 +89,6 @@ class QuotaTest {
         }
     }
 
-    @LongRunning("measures rates, which needs a quiet machine")
     @Test
     void aQuotaOfOneMegabytePerSecondHoldsWithinTenPercent() {
         limit(1_000_000);

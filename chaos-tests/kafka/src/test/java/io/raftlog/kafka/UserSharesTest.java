@@ -7,7 +7,6 @@ import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
 import io.raftlog.model.Acl;
 import io.raftlog.tier.LongRunning;
-import io.raftlog.tier.Slow;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -30,7 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A user that floods a real node with topics, groups or transactional ids does not keep others from having theirs. */
-@Slow("a secured node")
+@LongRunning("a secured node that is filled to its limits")
 @RaftlogCluster(nodes = 1, secure = true)
 class UserSharesTest {
     private static final String PASSWORD = "a password for tests";
@@ -67,7 +66,6 @@ class UserSharesTest {
     }
 
     @Test
-    @LongRunning("700 groups on 64 partitions")
     void oneTimeGroupsAreAllAcceptedAndKeepTheirOffsets() throws Exception {
         shop.createTopics(List.of(topic("shop-wide", 64))).all().get();
         Map<TopicPartition, OffsetAndMetadata> offsets = IntStream.range(0, 64)
@@ -87,7 +85,6 @@ class UserSharesTest {
         shop.deleteConsumerGroups(groups).all().get();
     }
 
-    @LongRunning("fills a budget of a real node; GroupSharesTest runs in CI")
     @Test
     void aFloodOfGroupsLeavesRoomForOthersAndItsUserIsNamed(io.raftlog.client.admin.Admin admin, ClusterControl cluster)
             throws Exception {
@@ -115,7 +112,6 @@ class UserSharesTest {
         commit(shop, "shop", 0).get();
     }
 
-    @LongRunning("fills a budget of a real node; TransactionExpirationTest runs in CI")
     @Test
     void aFloodOfTransactionalIdsEvictsOnlyItsOwn() throws Exception {
         shop.fenceProducers(List.of("shop")).all().get();

@@ -21,7 +21,7 @@ import org.objectweb.asm.Opcodes;
 
 /**
  * Checks that each mutant's target code and its detecting tests still exist. This check takes a second, so it runs in
- * every build. {@link MutantsTest}, which takes minutes, checks that the mutants are actually detected.
+ * CI. {@link MutantsTest}, which takes minutes, checks that the mutants are actually detected.
  */
 class MutantPlacesTest {
     static Stream<Mutant> mutants() {

@@ -17,7 +17,6 @@ import io.raftlog.client.admin.TopicDescription;
 import io.raftlog.fault.system.DutyCycle;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.LongRunning;
-import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
@@ -37,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests failure detection with three node processes. The Raft election timeout is set to ten minutes, so that only the
  * failure detector can trigger an election.
  */
-@Slow("kills node processes and waits for elections")
+@LongRunning("kills node processes and waits for elections")
 class FailureDetectionTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
     private static final Map<String, String> LONG_ELECTION_TIMEOUT =
@@ -102,7 +101,6 @@ class FailureDetectionTest {
                 });
     }
 
-    @LongRunning("starts a cluster twice; the kill of a partition leader runs in CI")
     @Test
     void theMetadataGetsANewLeaderAsWell() {
         int victim = client.admin().describeCluster().join().metadataLeader().orElseThrow();
@@ -115,7 +113,6 @@ class FailureDetectionTest {
         assertThat(client.admin().describeCluster().join().metadataLeader()).isNotEmpty();
     }
 
-    @LongRunning("starts a cluster twice; the kill of a partition leader runs in CI")
     @Test
     void thePartitionsOfAPausedNodeFailOverAndItRejoinsWhenResumed() throws Exception {
         int victim = leaders().get(0);
@@ -133,7 +130,6 @@ class FailureDetectionTest {
         writeToAll();
     }
 
-    @LongRunning("starts a cluster twice")
     @Test
     void aNodeThatLacksCpuTimeHandsItsLeadershipsOver() throws Exception {
         int victim = leaders().get(0);

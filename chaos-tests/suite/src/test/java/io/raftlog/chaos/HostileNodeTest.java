@@ -13,7 +13,6 @@ import io.raftlog.fault.hostile.Victim;
 import io.raftlog.fault.system.DutyCycle;
 import io.raftlog.model.PartitionId;
 import io.raftlog.tier.LongRunning;
-import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeReport;
@@ -60,7 +59,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * {@link Victim} checks that another client is served meanwhile. The responses show that each attack has reached its
  * target code.
  */
-@Slow("a node process under attack")
+@LongRunning("a node process under attack")
 class HostileNodeTest {
     private static final long SEED = Long.getLong("raftlog.seed", System.nanoTime());
     private static final LocalCluster.Layout LAYOUT =
@@ -135,7 +134,6 @@ class HostileNodeTest {
                 .containsExactly(Errors.INVALID_REGULAR_EXPRESSION);
     }
 
-    @LongRunning("requests with millions of entries; RequestParserTest checks the limits in CI")
     @Test
     void millionsOfEntriesCloseTheConnection() throws IOException {
         assertThat(node().endure(Attack.HUGE_LISTS)).isEmpty();
@@ -163,7 +161,6 @@ class HostileNodeTest {
                 .containsOnly(ApiKeys.PRODUCE, ApiKeys.METADATA, ApiKeys.DELETE_GROUPS, ApiKeys.DELETE_TOPICS);
     }
 
-    @LongRunning("CI has tests of these inputs without a node process")
     @Test
     void batchesThatExpandAThousandfoldAreStoredAndSearched() throws IOException {
         List<AbstractResponse> responses = node().endure(Attack.DECOMPRESSION_BOMBS);
@@ -172,7 +169,6 @@ class HostileNodeTest {
         assertThat(errors(responses, ApiKeys.LIST_OFFSETS)).contains(Errors.NONE);
     }
 
-    @LongRunning("CI has tests of these inputs without a node process")
     @ParameterizedTest
     @EnumSource(
             mode = EnumSource.Mode.EXCLUDE,
@@ -194,7 +190,6 @@ class HostileNodeTest {
         node().endure(attack);
     }
 
-    @LongRunning("CI has tests of these inputs without a node process")
     @Test
     void forgedBatchesNamesAndLogLinesHaveNoEffect() throws IOException {
         assertThat(errors(node().endure(Attack.FORGED_BATCHES), ApiKeys.PRODUCE))
@@ -211,7 +206,6 @@ class HostileNodeTest {
                 .containsOnly("INFO");
     }
 
-    @LongRunning("thousands of connections")
     @Test
     void thousandsOfClientsAreAllServed() throws IOException {
         var system = (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
@@ -220,7 +214,6 @@ class HostileNodeTest {
         assertThat(node().endure(Attack.MANY_CLIENTS)).hasSize(Attack.CLIENTS);
     }
 
-    @LongRunning("fills a node with members and producers")
     @Test
     void stateThatPilesUpIsThrottledBeforeTheHeapIsFull() throws IOException {
         List<AbstractResponse> responses = node().endure(Attack.STATE_FLOOD);
@@ -229,7 +222,6 @@ class HostileNodeTest {
         assertThat(errors(responses, ApiKeys.PRODUCE)).contains(Errors.NONE, Errors.NOT_ENOUGH_REPLICAS);
     }
 
-    @LongRunning("a node that is short of CPU")
     @Test
     void aStarvedNodeServesANewTopicBesideAnotherClientsHundred() throws IOException {
         node().endure(Attack.SLOW_HTTP);
@@ -241,7 +233,6 @@ class HostileNodeTest {
         }
     }
 
-    @LongRunning("a node that is short of CPU")
     @Test
     void aStarvedNodeOpensAndDeletesATopicWhileOthersComeAndGo() throws Exception {
         node().partitions = 1;
@@ -305,7 +296,6 @@ class HostileNodeTest {
         }
     }
 
-    @LongRunning("starts three nodes")
     @Test
     void theMetadataLeaderSurvivesForgedProposalsAndAFloodOfForwardedOnes() {
         discardNode();
@@ -339,7 +329,6 @@ class HostileNodeTest {
         }
     }
 
-    @LongRunning("all attacks twice, with thousands of TLS handshakes")
     @Test
     void aSecuredNodeEnduresEveryAttackBeforeLoginAndFromAUserWithFewRights() throws IOException {
         discardNode();
@@ -362,7 +351,6 @@ class HostileNodeTest {
         return DutyCycle.start(cluster.node(node).pid().orElseThrow(), Duration.ofMillis(25), Duration.ofMillis(75));
     }
 
-    @LongRunning("starts a node of its own")
     @Test
     void connectionsDoNotUseUpTheOpenFiles() throws Exception {
         discardNode();

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.client.Header;
 import io.raftlog.client.ProducerRecord;
 import io.raftlog.client.admin.Topic;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ import org.openqa.selenium.Keys;
  * Uses the console in Chromium, with one cluster and one browser for all tests. An error in the browser's log fails
  * any test. Each test leaves a screenshot in {@code target/console}.
  */
-@Slow("starts three nodes, the console and a browser")
+@LongRunning("starts three nodes, the console and a browser")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleBrowserTest {
     private static final int ORDERS = 100_000;

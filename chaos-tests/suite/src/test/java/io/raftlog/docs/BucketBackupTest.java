@@ -8,6 +8,7 @@ import io.raftlog.client.Producer;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tls.CertifiedKey;
@@ -129,6 +130,7 @@ class BucketBackupTest {
                 .noneMatch(key -> key.contains(oldest.replaceAll(".*/|\\.json", "")));
     }
 
+    @LongRunning("repeats a backup with faults")
     @Test
     void aBackupResumesUploadsOnlyWhatIsNewAndOutlastsBrokenConnections() throws Exception {
         String backup = "raftlog backup --to s3://archive/large -t scans --keep 1";
@@ -206,6 +208,7 @@ class BucketBackupTest {
         assertThat(run(read + "; raftlog topic delete events --yes >/dev/null")).isEqualTo(expected);
     }
 
+    @LongRunning("repeats a backup with faults")
     @Test
     void aDamagedObjectIsNamedAndCopiedAgainOnceItIsDeleted() throws Exception {
         write("fragile", 17);
@@ -243,6 +246,7 @@ class BucketBackupTest {
         assertThat(fail("raftlog backup --to gs://archive")).contains("s3://BUCKET/PREFIX");
     }
 
+    @LongRunning("a second S3 server")
     @Test
     void aServerWithAPrivateCaIsTrustedOnlyWithIt() throws Exception {
         ClusterAuthority authority = ClusterAuthority.create(Instant.now());

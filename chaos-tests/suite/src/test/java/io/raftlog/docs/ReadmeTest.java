@@ -3,6 +3,7 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -41,9 +42,19 @@ class ReadmeTest {
     }
 
     @Slow("runs commands on a local cluster")
+    @Test
+    void theCommandsPrintTheDocumentedOutput() throws Exception {
+        follow("README.md");
+    }
+
+    @LongRunning("starts a JVM for each command")
     @ParameterizedTest
-    @ValueSource(strings = {"README.md", "docs/tutorial/tour.md", "docs/tutorial/secure-cluster.md"})
-    void theCommandsPrintTheDocumentedOutput(String page) throws Exception {
+    @ValueSource(strings = {"docs/tutorial/tour.md", "docs/tutorial/secure-cluster.md"})
+    void theTutorialsPrintTheDocumentedOutput(String page) throws Exception {
+        follow(page);
+    }
+
+    private void follow(String page) throws Exception {
         Shell shell = new Shell(folder);
         int firstPort = TestPorts.nextCluster();
         // The README produces the lines of these modules' sources.
@@ -80,7 +91,7 @@ class ReadmeTest {
     }
 
     /** Runs for a quarter of the default duration. The output still matches, because the list of faults is masked. */
-    @Slow("runs verify")
+    @LongRunning("repeats the faults of ScenarioTest")
     @Test
     void verifyPrintsTheDocumentedOutput() throws Exception {
         String printed = new Shell(folder).run("./raftlog verify --seed 3 --duration 15s");

@@ -3,7 +3,7 @@ package io.raftlog.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of the page on a local cluster. */
-@Slow("node processes")
+@LongRunning("repeats an upgrade with tiering")
 class TieringHowToTest {
     static final String PAGE = "docs/how-to/tiering.md";
 

@@ -7,6 +7,7 @@ import io.raftlog.docs.S3Servers;
 import io.raftlog.docs.Shell;
 import io.raftlog.fault.system.SystemTool;
 import io.raftlog.replay.RecordedLog;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.Version;
 import io.raftlog.verify.nodelog.NodeLogFiles;
@@ -112,6 +113,7 @@ class ReleasedDataTest {
     }
 
     /** The state is in checkpoints and saved Raft logs. */
+    @LongRunning("a second cluster for each release")
     @ParameterizedTest
     @MethodSource("versions")
     void theDirectoriesOfStoppedNodesOpen(String version) throws Exception {
@@ -147,6 +149,7 @@ class ReleasedDataTest {
         assertRestores(version, "backup");
     }
 
+    @LongRunning("repeats a restore with an S3 server")
     @ParameterizedTest
     @MethodSource("versionsWithBuckets")
     void theBackupInABucketRestores(String version) throws Exception {
@@ -173,6 +176,7 @@ class ReleasedDataTest {
                 hasJobs ? List.of("job-3") : List.of("job-3", "job-4", "job-5"));
     }
 
+    @LongRunning("a further cluster for each release")
     @ParameterizedTest
     @MethodSource("versionsWithBuckets")
     void aTieredTopicIsRestoredFromItsBucketAlone(String version) throws Exception {

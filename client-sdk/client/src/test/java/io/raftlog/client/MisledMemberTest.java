@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests how a group member handles specific invalid responses from the coordinator. */
+@Slow("waits for heartbeats in real time")
 @Timeout(60)
 class MisledMemberTest {
 
@@ -147,7 +148,6 @@ class MisledMemberTest {
         assertThat(coordinator.members()).isEmpty();
     }
 
-    @Slow("counts calls for seconds")
     @Test
     void anIntervalOfZeroCausesNoBusyLoop() {
         misleadWithHeartbeats(response -> response.setHeartbeatIntervalMs(0));

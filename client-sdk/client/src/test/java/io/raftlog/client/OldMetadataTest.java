@@ -9,6 +9,7 @@ import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.client.internal.routing.ClusterMetadata;
 import io.raftlog.client.internal.routing.ClusterRouter;
 import io.raftlog.protocol.v1.GetMetadataResponse;
+import io.raftlog.tier.Slow;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the client's metadata cache against nodes that serve stale metadata. */
+@Slow("waits for retries and timeouts")
 @Timeout(60)
 class OldMetadataTest {
     private final FakeCluster cluster = new FakeCluster(3);

@@ -10,6 +10,7 @@ import io.raftlog.client.error.RefusedException;
 import io.raftlog.client.fake.FakeCluster;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tier.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests a client whose node addresses are taken over by another cluster that has a topic of the same name. */
+@Slow("waits for retries")
 @Timeout(60)
 class OtherClusterTest {
     private static final Duration DELIVERY_TIMEOUT = Duration.ofMinutes(2);

@@ -11,6 +11,7 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.GetMetadataResponse;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
  * Tests the client against powered-off machines, which neither accept nor refuse connections and do not respond on open
  * connections.
  */
+@Slow("waits for timeouts")
 class SilentNodesTest {
     /** The number of changes to make. Changes are sent round-robin, so every node is tried first at least once. */
     private static final int CHANGES = 4;

@@ -7,7 +7,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.NewTopic;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import java.io.BufferedReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** Cleanup after a test that leaks a consumer, and after a JVM that is killed. */
-@Slow("starts clusters that are left behind")
+@LongRunning("starts clusters that are left behind")
 class LeftBehindTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -13,7 +13,7 @@ import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.NodeStatus;
 import io.raftlog.client.admin.Topic;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /** Runs two test classes in parallel, then checks the state in which each of their tests found the cluster. */
-@Slow("heals a cluster after each way of breaking it")
+@LongRunning("heals a cluster after each way of breaking it")
 class SharedClusterTest {
     private static final Map<String, String> IN_PARALLEL = Map.of(
             "junit.jupiter.execution.parallel.enabled", "true",

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftlog.broker.access.AuditLog.Result;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.Acl.ResourceType;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -72,6 +73,7 @@ class AuditLogTest {
                 .isEqualTo(commits + 300);
     }
 
+    @Slow("writes thousands of lines")
     @Test
     void aFleetOfConsumersWithoutMembersIsNotThrottledAndTakesALineEach() {
         int consumers = 10 * AuditLog.MAX_EVENTS;

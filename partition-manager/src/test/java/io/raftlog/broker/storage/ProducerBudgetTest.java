@@ -12,6 +12,7 @@ import io.raftlog.partition.SimulatedProducerState;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.Slow;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Simulates short-lived producers on a node with 512 MiB of heap. They retry at the very end of the retry window. */
+@Slow("fills the budget of a node")
 class ProducerBudgetTest {
     private static final long HEAP = 512L << 20;
     private static final long CAPACITY = HeapShare.PRODUCERS.bytes(HEAP);

@@ -15,6 +15,7 @@ import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.host.RaftHost;
 import io.raftlog.raft.journal.SavedLog;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests checkpoints with a single-member group whose state machine only records its calls. */
+@Slow("waits for checkpoints of real Raft servers")
 class GroupCheckpointsTest {
     private static final UUID GROUP = new UUID(17, 43);
     private static final Duration DEADLINE = Duration.ofSeconds(30);

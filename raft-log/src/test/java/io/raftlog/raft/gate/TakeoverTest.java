@@ -6,12 +6,14 @@ import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.journal.Vote;
 import io.raftlog.raft.journal.VoteFile;
+import io.raftlog.tier.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Slow("repeats a takeover with a crash at each step")
 class TakeoverTest {
 
     private static final long TERM = 2_000_000;

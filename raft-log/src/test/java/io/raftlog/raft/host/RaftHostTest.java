@@ -46,6 +46,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Slow("Raft servers for each test")
 class RaftHostTest {
     private static final UUID GROUP = new UUID(17, 42);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -61,7 +62,6 @@ class RaftHostTest {
     @TempDir
     private Path folder;
 
-    @Slow("waits for an election")
     @Test
     void aGroupThatStoppedBeforeItsFirstEntryIsOpenedAgainWithItsMembers() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(3);
@@ -166,7 +166,6 @@ class RaftHostTest {
         }
     }
 
-    @Slow("waits for an attempt to time out")
     @Test
     void aRejectionAfterATimedOutAttemptLeavesTheOutcomeUnknown() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(2);
@@ -189,7 +188,6 @@ class RaftHostTest {
         }
     }
 
-    @Slow("forwards two thousand proposals")
     @Test
     void forwardedProposalsWaitWithoutAThreadEachAndTheExcessIsNeverApplied() throws Exception {
         List<RaftMember> nodes = LoopbackMembers.of(2);
@@ -272,7 +270,6 @@ class RaftHostTest {
         }
     }
 
-    @Slow("waits for fifty transfers to time out")
     @Test
     void aFailedLeadershipTransferDoesNotBlockProposals() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(3);

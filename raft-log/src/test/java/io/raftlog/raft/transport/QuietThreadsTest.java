@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Counts how often a group's threads wake up. */
+@Slow("watches the threads of real Raft servers")
 class QuietThreadsTest {
     private static final UUID GROUP = new UUID(23, 4_711);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -85,7 +86,6 @@ class QuietThreadsTest {
      * the senders or cause an election. The test then restarts its measurement. No measurement can pass unless
      * heartbeats are coalesced.
      */
-    @Slow("counts wake-ups for seconds")
     @Test
     void anIdleSenderKeepsSleeping() throws Exception {
         startGroup(ELECTION_TIMEOUT);
@@ -123,7 +123,6 @@ class QuietThreadsTest {
     }
 
     /** Ratis may ignore the first heartbeat that a read triggers, and wait for the group's next one. */
-    @Slow("waits for several heartbeat intervals")
     @Test
     void aRequestedHeartbeatIsFollowedByMore() throws Exception {
         startGroup(ELECTION_TIMEOUT);
@@ -160,7 +159,6 @@ class QuietThreadsTest {
     }
 
     /** No timer's thread wakes, although the leader's loss is noticed only by the election timeout. */
-    @Slow("waits for an election timeout")
     @Test
     void aSilentLeaderIsReplacedWhileRatisTimersSleep() throws Exception {
         List<RaftMember> members = startGroup(ELECTION_TIMEOUT);

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a Raft host halts the process only if a group closes unexpectedly. */
+@Slow("Raft servers for each test")
 class UnexpectedCloseTest {
     private static final UUID GROUP = new UUID(17, 42);
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -191,7 +192,6 @@ class UnexpectedCloseTest {
                         thread.getName().startsWith("raft-host-close") && thread.getState() == Thread.State.BLOCKED);
     }
 
-    @Slow("waits for the watchdog")
     @Test
     void aReplicaWhoseLockIsNeverReleasedHaltsTheProcess() throws Exception {
         RaftMember alone = LoopbackMembers.alone();

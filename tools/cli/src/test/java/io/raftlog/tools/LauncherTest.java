@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.tier.Slow;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cluster.JvmOptions;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the two launcher scripts, with stubs for java and mvn. */
+@Slow("runs the launcher dozens of times")
 class LauncherTest {
     /** What Maven leaves in a clone. With the log of the class archives, the launcher starts no background job. */
     private static final String BUILD = "mkdir -p tools/target/dist/bin; cp stub tools/target/dist/bin/raftlog;"

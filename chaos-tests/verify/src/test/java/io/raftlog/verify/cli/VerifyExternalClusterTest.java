@@ -3,7 +3,7 @@ package io.raftlog.verify.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.client.RaftlogClient;
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.cluster.LocalCluster.NodeState;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code raftlog verify -b}, which runs only the clients and injects no faults into the given cluster. */
-@Slow("verifies a cluster for ten seconds")
+@LongRunning("a second complete verification")
 class VerifyExternalClusterTest {
     private static final int FIRST_PORT = TestPorts.nextCluster();
 

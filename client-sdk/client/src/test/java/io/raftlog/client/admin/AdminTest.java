@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Slow("waits for retries and timeouts")
 @Timeout(60)
 class AdminTest {
     private final FakeCluster cluster = new FakeCluster(3);
@@ -233,7 +234,6 @@ class AdminTest {
         assertThat(description.nodes().get(3).unreachable()).contains("has not joined");
     }
 
-    @Slow("waits for the deadline of a gRPC call")
     @Test
     void aHangingNodeDoesNotBlockTheClusterDescription() {
         cluster.node(3).pause();

@@ -10,6 +10,7 @@ import io.raftlog.metadata.v1.MetadataDigest;
 import io.raftlog.model.PartitionId;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.PeerPort;
+import io.raftlog.tier.Slow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the heartbeat stream between two nodes over real connections. */
+@Slow("waits for heartbeats in real time")
 class HeartbeatStreamTest {
     private static final ProducerPressure PRESSURE = new ProducerPressure(0.5, Map.of("User:ann", 77L));
     private static final Duration DEADLINE = Duration.ofSeconds(30);

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests applications that use a new group for each run, with 64 partitions and the default retention of a week. */
+@Slow("creates and expires thousands of groups")
 class OneTimeGroupsTest {
     private static final int PARTITIONS = 64;
     private static final Duration WEEK = Duration.ofDays(7);
@@ -35,7 +36,6 @@ class OneTimeGroupsTest {
     private SimulatedGroups groups = withHeap(SHIPPED_HEAP / 32);
 
     @Test
-    @Slow("1,000 groups with 64 offsets each")
     void aBurstIsAcceptedAndEveryGroupKeepsItsOffsets() {
         groups = withHeap(SHIPPED_HEAP);
         for (int i = 0; i < 1_000; i++) {
@@ -71,7 +71,6 @@ class OneTimeGroupsTest {
     }
 
     @Test
-    @Slow("five weeks of groups")
     void aSmallNodeTakesItsPartOfThemForFiveWeeks() {
         run(35, 1);
     }

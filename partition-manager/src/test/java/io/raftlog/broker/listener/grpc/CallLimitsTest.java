@@ -27,6 +27,7 @@ import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.hostile.AnyMethod;
+import io.raftlog.tier.Slow;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the call limits with a server that returns any requested number of bytes, and clients that never read them. */
+@Slow("holds real calls open")
 class CallLimitsTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);

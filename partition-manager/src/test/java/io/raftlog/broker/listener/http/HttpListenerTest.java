@@ -27,6 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+@Slow("waits for the timeouts of real connections")
 class HttpListenerTest {
     private static final int TIMEOUT_MS = 30_000;
     private static final String GOOD = "GET /page HTTP/1.1\r\nHost: n\r\nConnection: close\r\n\r\n";
@@ -232,7 +233,6 @@ class HttpListenerTest {
     }
 
     @Test
-    @Slow("waits for the request timeout of the listener")
     void anIncompleteRequestTimesOut() throws Exception {
         assertThat(send("GET /page HTTP/1.1\r\nHost:")).isEmpty();
     }

@@ -10,6 +10,7 @@ import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool;
 import io.raftlog.budget.SlotPool.Slot;
+import io.raftlog.tier.Slow;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -35,6 +36,7 @@ class RequestFramesTest {
     }
 
     /** Many clients send requests that exceed the total capacity, and responses are slow. */
+    @Slow("sends large requests")
     @Test
     void requestsArriveIntactAndAtMostOneExceedsTheCapacity() {
         int capacity = 40_000;

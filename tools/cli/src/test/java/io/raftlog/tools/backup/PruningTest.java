@@ -7,6 +7,7 @@ import io.raftlog.objectstore.DirectoryStore;
 import io.raftlog.record.CompressionCodec;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatchBuilder;
+import io.raftlog.tier.Slow;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import java.io.IOException;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests what {@code --keep} verifies and spares, in both kinds of store. */
+@Slow("writes and prunes many backups")
 class PruningTest {
     enum Kind {
         FOLDER,

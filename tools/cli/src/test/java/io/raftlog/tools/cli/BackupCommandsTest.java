@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.admin.output.Json;
@@ -183,6 +184,7 @@ class BackupCommandsTest {
                 .isTrue();
     }
 
+    @LongRunning("a second node, and several restores")
     @Test
     void refusedTopicsDoNotStopTheOthersAndAreRestoredWithAnotherNameOrSetting() throws IOException {
         List<String> topics = List.of("named", "plain", "tuned");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.raftlog.protocol.Names;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.admin.output.Json;
@@ -93,6 +94,7 @@ class KafkaClientsDataTest {
         cluster.destroy();
     }
 
+    @LongRunning("dozens of commands for each group")
     @Test
     void groupsWithAnyIdAndOffsetAreShownBackedUpRestoredAndDeleted() throws Exception {
         run("topic", "create", "orders", "-p", "1");

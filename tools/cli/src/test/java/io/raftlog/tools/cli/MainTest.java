@@ -2,6 +2,7 @@ package io.raftlog.tools.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the output and exit codes of commands that need no cluster. */
+@Slow("runs dozens of commands")
 class MainTest {
     private final TestStdio run = TestStdio.create();
 

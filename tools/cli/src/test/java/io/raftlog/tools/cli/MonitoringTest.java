@@ -11,6 +11,7 @@ import io.raftlog.client.admin.Copies;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.model.PartitionId;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.cluster.LocalCluster;
@@ -214,6 +215,7 @@ class MonitoringTest {
         }
     }
 
+    @LongRunning("evaluates hours of samples with promtool")
     @ParameterizedTest
     @ValueSource(strings = {"raftlog-alerts-test.yml", "raftlog-alerts-gaps-test.yml"})
     void anAlertFiresWhenItShould(String cases) throws IOException {

@@ -146,6 +146,7 @@ class SecurityCommandsTest {
         assertThat(access(admin)).isEqualTo(before);
     }
 
+    @LongRunning("dozens of commands with TLS")
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             writer    | produce orders
@@ -397,6 +398,7 @@ class SecurityCommandsTest {
         }
     }
 
+    @LongRunning("a second secured cluster")
     @Test
     void aRestoredClusterHasTheSamePasswordsRulesAndQuotas(@TempDir Path second) throws Exception {
         admin.run("user create saved --password-from password --reads ord*");

@@ -8,6 +8,7 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.NodeChange;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import java.nio.file.Path;
@@ -97,7 +98,7 @@ class NodeStartTest {
         }
     }
 
-    @Slow("starts three nodes twice")
+    @LongRunning("starts a cluster twice")
     @Test
     void aRemovedNodeDoesNotKeepTheOthersFromStarting() {
         LocalCluster cluster = LocalCluster.create(folder.resolve("local"), LAYOUT);
@@ -124,7 +125,7 @@ class NodeStartTest {
         }
     }
 
-    @Slow("starts two clusters concurrently")
+    @LongRunning("starts a cluster twice")
     @Test
     void aClusterWhosePortsWereTakenStartsOnOthers() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(2);

@@ -22,6 +22,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.record.RecordBatch;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.admin.records.RecordLine;
@@ -237,6 +238,7 @@ class StandbyTest {
         }
     }
 
+    @LongRunning("interrupts a promotion after each request")
     @Test
     void aPromotionRemovesTheTransactionsAfterTheMomentAndTheWayBackCutsOnlyWhatHasDiverged() throws Exception {
         Stream.of("t-orders", "t-invoices", "t-audit").forEach(topic -> east.create(topic, Map.of()));
@@ -362,6 +364,7 @@ class StandbyTest {
         assertThat(west.offsets("invoicing")).containsExactly(1L);
     }
 
+    @LongRunning("waits for compaction on both sides")
     @Test
     void compactedTopicsEndUpEqualEvenIfTheTailHasReplacedCommonRecords() throws Exception {
         List<String> topics = List.of("c-dirty", "c-compacted");
@@ -439,6 +442,7 @@ class StandbyTest {
         }
     }
 
+    @LongRunning("a mirror, a backup and a restore")
     @Test
     void aQueueKeepsItsFinishedDelayedAndDeadJobsAndItsSettingsOnAStandbyAndInABackup() throws Exception {
         east.create("q-jobs", Map.of());

@@ -6,7 +6,7 @@ import static io.raftlog.tools.console.TestConsole.send;
 import static io.raftlog.tools.console.TestConsole.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.tier.Slow;
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tools.cli.Operator;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests nodes whose certificates come from a company's CA. */
-@Slow("starts three secured nodes for each layout of the files")
+@LongRunning("starts three secured nodes for each layout of the files")
 class CompanyCaTest {
     private static final String PASSWORD = "correct horse battery";
 
