@@ -6,12 +6,10 @@ import io.raftlog.client.ConsumerRecord;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
-import io.raftlog.tier.Slow;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** The example test of docs/how-to/sdk.md. The text between the two markers must match that page exactly. */
-@Slow("node processes")
 // page begins
 @RaftlogCluster(nodes = 3) // real processes, started once and shared between test classes
 class OrdersTest {
