@@ -29,9 +29,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Assume;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
 
 /** Checks the plan of a recovery and its command, after random nodes and replicas of a random cluster are lost. */
 class RecoveryPlanProperties {
@@ -309,10 +312,15 @@ class RecoveryPlanProperties {
         }
     }
 
+    @Provide
+    Arbitrary<Long> twoSurvivors() {
+        return Arbitraries.longs()
+                .filter(seed -> new World(seed).plan().survivors().size() == 2);
+    }
+
     @Property(tries = 100)
-    void theMetadataIsNotTakenOverWhileOneOfItsReplicasIsNotOpen(@ForAll long seed) {
+    void theMetadataIsNotTakenOverWhileOneOfItsReplicasIsNotOpen(@ForAll("twoSurvivors") long seed) {
         World world = new World(seed);
-        Assume.that(world.plan().survivors().size() == 2);
 
         world.surveys.computeIfPresent(
                 world.plan().metadataWinner(),
