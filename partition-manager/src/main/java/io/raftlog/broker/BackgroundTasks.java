@@ -393,7 +393,6 @@ final class BackgroundTasks implements AutoCloseable {
                 role,
                 consensus.metadata(),
                 node.images(),
-                consensus.liveness()::suspects,
                 consensus.levels(),
                 MetadataGroup.TIMEOUT,
                 node.security()::startsEnforcing,

@@ -173,6 +173,15 @@ class UpgradeTest {
         startAllWith(first);
         restartAllWithThisBuild();
         assertThat(readNumbers()).isEqualTo(records);
+
+        // A node that neither responds nor refuses connections, as on a machine that is off, must not hold up a start.
+        cluster.pause(3);
+        try {
+            cluster.restart(1, TIMEOUT, ready -> {});
+        } finally {
+            cluster.resume(3);
+        }
+        assertThat(readNumbers()).isEqualTo(records);
     }
 
     /** The SDK produces, consumes in a group and copies in transactions. Kafka's client adds transactional producers. */

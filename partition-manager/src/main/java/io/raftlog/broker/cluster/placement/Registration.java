@@ -24,7 +24,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +37,8 @@ public final class Registration {
     private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
     private static final Duration IDLE_DELAY = Duration.ofDays(1);
+    /** A machine that is off is never heard, and never suspected either, so a start waits only this often for its version. */
+    private static final int MAX_VERSION_CHECKS = 10;
 
     private final RegisteredNode node;
     private final Path dataDirectory;
@@ -46,19 +47,18 @@ public final class Registration {
     private final MetadataRole role;
     private final MetadataGroup group;
     private final LatestMetadata images;
-    private final IntPredicate suspects;
     private final NodeLevels levels;
     private final Duration timeout;
     private final BooleanSupplier startsEnforcing;
     private final Optional<Command> firstAdmin;
     private final CompletableFuture<Void> outcome = new CompletableFuture<>();
     private boolean warned;
+    private int versionChecks;
     private String lastWaitReason = "";
 
     /**
      * @param previousRack a rack that the node may leave; empty for none
      * @param replica this node's replica of the metadata group, which the registration opens if necessary
-     * @param suspects whether the failure detector suspects a node
      * @param startsEnforcing whether the cluster starts in the mode {@code enforce} if no node has registered yet
      * @param firstAdmin creates a user before this node serves, if the cluster has never had one
      */
@@ -70,7 +70,6 @@ public final class Registration {
             MetadataRole role,
             MetadataGroup group,
             LatestMetadata images,
-            IntPredicate suspects,
             NodeLevels levels,
             Duration timeout,
             BooleanSupplier startsEnforcing,
@@ -82,7 +81,6 @@ public final class Registration {
         this.role = role;
         this.group = group;
         this.images = images;
-        this.suspects = suspects;
         this.levels = levels;
         this.timeout = timeout;
         this.startsEnforcing = startsEnforcing;
@@ -212,7 +210,7 @@ public final class Registration {
 
     /**
      * Refuses this node if a running one supports only level 1, as 0.9.0 does. Returns whether the node may start, which is known once
-     * each running node has sent a heartbeat.
+     * each node has sent a heartbeat, or has had the time for it.
      */
     private boolean checkVersionsOfPeers(MetadataImage image) {
         Set<Integer> nodes = image.nodes().keySet();
@@ -227,7 +225,8 @@ public final class Registration {
                     "nothing is lost; see docs/how-to/upgrade.md"));
             return false;
         }
-        return nodes.stream().allMatch(id -> levels.newest().applyAsInt(id) > 1 || suspects.test(id));
+        return nodes.stream().allMatch(id -> levels.newest().applyAsInt(id) > 1)
+                || ++versionChecks >= MAX_VERSION_CHECKS;
     }
 
     private MetadataImage await(long version) throws InterruptedException, ExecutionException, TimeoutException {
