@@ -139,8 +139,14 @@ class UpgradeTest {
         try (Testbed testbed = Testbed.of(cluster, SEED)) {
             startAllWith(first);
 
-            verify(testbed, kafka(), planOf(List.of(fault(FaultKind.KILL))).followedBy(fullStop), 4);
+            VerifyPlan plan = planOf(List.of(fault(FaultKind.KILL))).followedBy(fullStop);
+            VerifyResult result = Verification.run(testbed, kafka(), plan, step -> {});
 
+            // The full stop is an outage on purpose, and its length depends on the machine.
+            assertThat(result.anomalies()).as("see %s", report()).isIn(Map.of(), Map.of("unavailable", 1L));
+            assertThat(result.problems()).isEmpty();
+            assertThat(result.vacuous()).isEmpty();
+            assertThat(result.timeline()).hasSize(4).allMatch(VerifyResult.FaultResult::effective);
             assertIsRefused(first);
             restartAllWithThisBuild();
             assertThat(topics.awaitAgreement()).containsKeys("before", "after", "raised");
