@@ -1,31 +1,32 @@
 package io.raftlog.objectstore;
 
+import com.google.common.collect.Comparators;
 import com.google.common.io.ByteSource;
 import com.google.common.io.ByteStreams;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.log.disk.LocalDisk;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Map;
-import java.util.NavigableMap;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 /**
  * An {@link ObjectStore} in a directory, such as a network file system that all nodes mount. The directory is never created, so that a
@@ -38,12 +39,20 @@ public final class DirectoryStore implements ObjectStore {
     /** After this time an unfinished object is taken for that of a process that has crashed. */
     private static final Duration MAX_WRITE_TIME = Duration.ofDays(1);
 
+    private static final int PAGE_SIZE = 50_000;
+
     private final Path root;
+    private final int pageSize;
     private final Disk disk = new LocalDisk();
     private final AtomicBoolean hasWritten = new AtomicBoolean();
 
     public DirectoryStore(Path root) {
+        this(root, PAGE_SIZE);
+    }
+
+    DirectoryStore(Path root, int pageSize) {
         this.root = root.toAbsolutePath().normalize();
+        this.pageSize = pageSize;
     }
 
     @Override
@@ -100,11 +109,11 @@ public final class DirectoryStore implements ObjectStore {
 
     private void deleteUnfinished() throws IOException {
         Instant abandoned = Instant.now().minus(MAX_WRITE_TIME);
-        for (Map.Entry<String, Metadata> object : list(INCOMING + "/").entrySet()) {
-            if (object.getValue().modified().isBefore(abandoned)) {
-                disk.delete(root.resolve(object.getKey()));
+        forEach(INCOMING + "/", (key, object) -> {
+            if (object.modified().isBefore(abandoned)) {
+                disk.delete(root.resolve(key));
             }
-        }
+        });
     }
 
     @Override
@@ -119,33 +128,49 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     @Override
-    public NavigableMap<String, Metadata> list(String prefix) throws IOException {
-        NavigableMap<String, Metadata> objects = new TreeMap<>();
-        Files.walkFileTree(
-                root.resolve(prefix.substring(0, prefix.lastIndexOf('/') + 1) + "."), new SimpleFileVisitor<>() {
-                    @Override
-                    public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                        String key = root.relativize(file.normalize()).toString();
-                        if (key.startsWith(prefix) && key.startsWith(INCOMING) == prefix.startsWith(INCOMING)) {
-                            objects.put(
-                                    key,
-                                    new Metadata(
-                                            attributes.size(),
-                                            attributes.lastModifiedTime().toInstant()));
-                        }
-                        return FileVisitResult.CONTINUE;
-                    }
+    public void forEach(String prefix, Visitor visitor) throws IOException {
+        String folder = prefix.substring(0, prefix.lastIndexOf('/') + 1);
+        String after = "";
+        while (true) {
+            List<String> page = page(folder, prefix, after);
+            for (String key : page) {
+                visit(key, visitor);
+            }
+            if (page.size() < pageSize) {
+                return;
+            }
+            after = page.getLast();
+        }
+    }
 
-                    @Override
-                    public FileVisitResult visitFileFailed(Path file, IOException failure) throws IOException {
-                        if (!(failure instanceof NoSuchFileException)) {
-                            throw failure;
-                        }
-                        requireRoot();
-                        return FileVisitResult.CONTINUE;
-                    }
-                });
-        return objects;
+    /** The first entries of a folder that follow a key. A directory has no order, so each page reads all its names. */
+    private List<String> page(String folder, String prefix, String after) throws IOException {
+        try (Stream<Path> entries = Files.list(root.resolve(folder))) {
+            return entries.map(entry -> folder + entry.getFileName())
+                    .filter(key -> key.startsWith(prefix) && key.compareTo(after) > 0 && !key.equals(INCOMING))
+                    .collect(Comparators.least(pageSize, Comparator.<String>naturalOrder()));
+        } catch (NoSuchFileException e) {
+            requireRoot();
+            return List.of();
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    private void visit(String key, Visitor visitor) throws IOException {
+        BasicFileAttributes entry;
+        try {
+            entry = Files.readAttributes(root.resolve(key), BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+        } catch (NoSuchFileException deletedMeanwhile) {
+            requireRoot();
+            return;
+        }
+        if (entry.isDirectory()) {
+            forEach(key + "/", visitor);
+        } else {
+            visitor.visit(
+                    key, new Metadata(entry.size(), entry.lastModifiedTime().toInstant()));
+        }
     }
 
     @Override

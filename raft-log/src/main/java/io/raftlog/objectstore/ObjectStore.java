@@ -6,6 +6,9 @@ import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * The objects below a prefix of a bucket. Keys are relative to that prefix. A write is atomic, and every later read or listing sees it.
@@ -15,6 +18,12 @@ import java.util.NavigableMap;
 public interface ObjectStore extends AutoCloseable {
     /** @param modified by the clock of the store */
     record Metadata(long bytes, Instant modified) {}
+
+    /** Receives the objects of a listing. It may use the store, also to delete what it has received. An exception ends the listing. */
+    @FunctionalInterface
+    interface Visitor {
+        void visit(String key, Metadata object) throws IOException;
+    }
 
     /** The address of an object, for messages. The empty key gives that of the prefix. */
     String urlOf(String key);
@@ -41,8 +50,34 @@ public interface ObjectStore extends AutoCloseable {
         }
     }
 
-    /** Returns the objects whose keys begin with {@code prefix}. A long listing is not atomic: it proceeds in the order of the keys. */
-    NavigableMap<String, Metadata> list(String prefix) throws IOException;
+    /**
+     * Visits the objects whose keys begin with {@code prefix}, and holds only one page of them in memory. A long listing is not atomic:
+     * within a folder it proceeds in the order of the keys.
+     */
+    void forEach(String prefix, Visitor visitor) throws IOException;
+
+    /** Collects a whole listing in memory. One that grows with the number of records needs {@link #forEach}. */
+    default NavigableMap<String, Metadata> list(String prefix) throws IOException {
+        NavigableMap<String, Metadata> objects = new TreeMap<>();
+        forEach(prefix, objects::put);
+        return objects;
+    }
+
+    /**
+     * Returns the names of the folders directly below a prefix. A folder is a part of a key that a slash follows.
+     *
+     * @param prefix empty, or ends with a slash
+     */
+    default NavigableSet<String> folders(String prefix) throws IOException {
+        NavigableSet<String> names = new TreeSet<>();
+        forEach(prefix, (key, _) -> {
+            int slash = key.indexOf('/', prefix.length());
+            if (slash >= 0) {
+                names.add(key.substring(prefix.length(), slash));
+            }
+        });
+        return names;
+    }
 
     /** Deletes an object, if it exists. */
     void delete(String key) throws IOException;

@@ -19,9 +19,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.regex.Matcher;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
@@ -44,6 +42,7 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
  * An {@link ObjectStore} with the S3 API. Credentials and the region come from AWS's default chains.
@@ -206,18 +205,17 @@ public final class S3Store implements ObjectStore {
     }
 
     @Override
-    public NavigableMap<String, Metadata> list(String keyPrefix) throws IOException {
-        NavigableMap<String, Metadata> objects = new TreeMap<>();
+    public void forEach(String keyPrefix, Visitor visitor) throws IOException {
         try {
-            client.listObjectsV2Paginator(list -> list.bucket(bucket).prefix(prefix + keyPrefix))
-                    .contents()
-                    .forEach(object -> objects.put(
-                            object.key().substring(prefix.length()),
-                            new Metadata(object.size(), object.lastModified())));
+            for (S3Object object : client.listObjectsV2Paginator(
+                            list -> list.bucket(bucket).prefix(prefix + keyPrefix))
+                    .contents()) {
+                visitor.visit(
+                        object.key().substring(prefix.length()), new Metadata(object.size(), object.lastModified()));
+            }
         } catch (SdkException e) {
             throw failure("ListBucket", keyPrefix, e);
         }
-        return objects;
     }
 
     @Override

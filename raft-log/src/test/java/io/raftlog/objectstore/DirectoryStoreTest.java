@@ -8,6 +8,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Random;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,5 +39,31 @@ class DirectoryStoreTest {
         }
 
         assertThat(root).doesNotExist();
+    }
+
+    @Test
+    void aListingVisitsEachKeyOnceInOrderWhileItsObjectsAreDeleted() throws IOException {
+        var random = new Random(1);
+        for (int pageSize = 1; pageSize <= 4; pageSize++) {
+            NavigableSet<String> keys = new TreeSet<>();
+            for (int i = 0; i < 40; i++) {
+                String key = "t%d/%d/%d".formatted(random.nextInt(2), random.nextInt(12), random.nextInt(20));
+                Files.createDirectories(folder.resolve(key).getParent());
+                Files.writeString(folder.resolve(key), key);
+                keys.add(key);
+            }
+            var store = new DirectoryStore(folder, pageSize);
+            List<String> visited = new ArrayList<>();
+
+            assertThat(store.list("t0/1").keySet()).isEqualTo(keys.subSet("t0/1", "t0/2"));
+            assertThat(store.folders("")).containsExactly("t0", "t1");
+            store.forEach("", (key, _) -> {
+                visited.add(key);
+                store.delete(key);
+            });
+
+            assertThat(visited).containsExactlyElementsOf(keys);
+            assertThat(folder).isEmptyDirectory();
+        }
     }
 }

@@ -45,7 +45,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
@@ -340,8 +339,8 @@ class TieredLogProperties {
         }
 
         @Override
-        public NavigableMap<String, Metadata> list(String prefix) throws IOException {
-            return store.list(prefix);
+        public void forEach(String prefix, Visitor visitor) throws IOException {
+            store.forEach(prefix, visitor);
         }
 
         @Override

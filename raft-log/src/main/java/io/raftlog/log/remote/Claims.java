@@ -67,7 +67,7 @@ public final class Claims {
     /** Lists the claims, without reading them. Blocks. */
     public static Claims list(ObjectStore store) throws IOException {
         List<Claim> claims = new ArrayList<>();
-        store.list(PREFIX).forEach((key, object) -> {
+        store.forEach(PREFIX, (key, object) -> {
             Matcher name = KEY.matcher(key);
             if (name.matches()) {
                 claims.add(new Claim(

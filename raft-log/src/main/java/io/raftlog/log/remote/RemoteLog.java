@@ -88,10 +88,6 @@ public final class RemoteLog {
         return prefix;
     }
 
-    static boolean isManifest(String key) {
-        return MANIFEST_KEY.matcher(key.substring(key.lastIndexOf('/') + 1)).matches();
-    }
-
     RemoteCache cache() {
         return bucket.cache();
     }
@@ -249,7 +245,7 @@ public final class RemoteLog {
     public Listing list(RemoteSegments expected) throws IOException {
         Map<String, SegmentObject> segments = new LinkedHashMap<>();
         List<ManifestObject> manifests = new ArrayList<>();
-        bucket.store().list(prefix).forEach((key, object) -> {
+        bucket.store().forEach(prefix, (key, object) -> {
             Matcher segment = SEGMENT_KEY.matcher(key.substring(prefix.length()));
             Matcher manifest = MANIFEST_KEY.matcher(key.substring(prefix.length()));
             if (segment.matches()) {

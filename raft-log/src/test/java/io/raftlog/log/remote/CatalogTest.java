@@ -26,7 +26,7 @@ class CatalogTest {
 
         Catalog.delete(store, topic);
 
-        assertThat(store.deleted().subList(0, 2)).allMatch(RemoteLog::isManifest);
+        assertThat(store.deleted().subList(0, 2)).allMatch(key -> key.contains("/manifest-"));
         assertThat(store.deleted()).last().asString().startsWith("catalog/");
         assertThat(store.list("")).isEmpty();
     }

@@ -5,7 +5,6 @@ import io.raftlog.objectstore.ObjectStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Records the keys that are read from a store, and those that are deleted. */
@@ -31,8 +30,8 @@ record ObservedStore(ObjectStore store, List<String> read, List<String> deleted)
     }
 
     @Override
-    public NavigableMap<String, Metadata> list(String prefix) throws IOException {
-        return store.list(prefix);
+    public void forEach(String prefix, Visitor visitor) throws IOException {
+        store.forEach(prefix, visitor);
     }
 
     @Override

@@ -263,12 +263,11 @@ class BackupBucketProperties {
         }
 
         @Override
-        public NavigableMap<String, Metadata> list(String prefix) throws IOException {
+        public void forEach(String prefix, Visitor visitor) throws IOException {
             beforeRequest();
-            NavigableMap<String, Metadata> listed = new TreeMap<>();
-            objects.subMap(prefix, prefix + Character.MAX_VALUE)
-                    .forEach((key, object) -> listed.put(key, object.metadata()));
-            return listed;
+            for (var object : new TreeMap<>(objects.subMap(prefix, prefix + Character.MAX_VALUE)).entrySet()) {
+                visitor.visit(object.getKey(), object.getValue().metadata());
+            }
         }
 
         @Override
