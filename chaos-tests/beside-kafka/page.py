@@ -41,7 +41,8 @@ matches that guarantee. *Kafka, page cache* has Kafka's default, which acknowled
 
 {losses}
 
-[Performance](performance.md) says what limits these figures.
+[Performance](performance.md) says what limits these figures. [Other measurements](#other-measurements) have warm synchronous producers and
+the creation of a topic, where raftlog loses too.
 
 {tables}
 
@@ -84,6 +85,110 @@ To measure again on a quiet machine, and to write this page:
 
     chaos-tests/beside-kafka/run measure results.csv
     chaos-tests/beside-kafka/run page results.csv
+
+## Other measurements
+
+That script does not repeat the following, so each names its build and its method. All ran on the same kind of machine, with two shared
+cores. Compare figures only within one table, because the speed of the machine's host varies.
+
+### Warm synchronous producers
+
+This is the everyday row with 32 synchronous producers and Kafka's client, with both systems warm: their JIT compilers took less than 5% of the
+CPU time. Where that row has a † above, this is the better comparison. The figures are the median and range of five steps of 6 to 8 s, on a
+build shortly before 0.10.0, with Java 25.
+
+| | raftlog | Kafka, page cache |
+|---|---|---|
+| records a second | 1,140 (1,090 to 1,180) | 2,260 (1,930 to 2,370) |
+| ms of the three nodes' CPU time for a record | 1.3 | 0.6 |
+
+### Creating a topic
+
+The time runs until all partitions are served. Each figure is of one or two runs, on 0.10.0 with Java 25.
+
+| seconds | raftlog | Kafka |
+|---|---|---|
+| one partition | 0.3 to 0.4 | 0.1 to 0.2 |
+| 512 partitions, on warm nodes | 26 | 3.3 |
+| 1,000 partitions, on cold nodes | 78 | 14 |
+
+### A light writer beside a heavy one
+
+The heavy writer sends 40 MB/s, and each node has a cloud's disk. The build was between 0.9.0 and 0.10.0, with Java 17 and only the C1 compiler.
+
+| the heavy writer's Raft entries | the light writer's median latency, ms |
+|---|---|
+| have about 110 KiB, and go through the journal | 3 to 4 |
+| the same, in the first 512 MiB after a node's start | 33 to 50 |
+| are fsynced in their segments, as those above 128 KiB are | 21 to 23 |
+| are those of the benchmark's heavy writer, with Kafka's client | 3.5 to 10; on Kafka with its page cache 1.7 |
+
+### A replay from the bucket
+
+One partition had 1.5 GB in SeaweedFS, and a proxy added 50 ms to each request, without TLS. Both shared the cores with three nodes and the
+clients. The nodes had 384 MiB of heap, unless a row says otherwise. Each figure is of one or two runs, on a build between 0.9.0 and 0.10.0,
+with Java 17 and only the C1 compiler.
+
+| | |
+|---|---|
+| one consumer of the SDK replays | 235 to 255 MB/s |
+| the same with 2 GiB of heap | 265 to 315 MB/s |
+| the same consumer reads local records | 360 to 480 MB/s |
+| the p99 of 200 writes a second: alone; beside the replay | 3.9 ms; 16 to 18 ms |
+| the same with `remote.log.manager.fetch.max.bytes.per.second` at 50 MB/s | 4.8 ms; 11 ms |
+| a wiped node is healthy again, with 0.15 GB of history; with 1.5 GB | 10 s; 8 s |
+
+### Mirrors
+
+Three Kafka brokers, three local nodes and the tool shared the cores. `raftlog mirror` had 256 MiB of heap, and MirrorMaker 2 had 2 GiB. Each time
+is of one run and includes the start, on a build shortly before 0.9.0, with Java 17.
+
+| copying | `raftlog mirror` | MirrorMaker 2 |
+|---|---|---|
+| 4.4 million JSON records of 120 bytes in 12 partitions, 629 MB | 12 s; 19 s on cold nodes | 97 s with its defaults |
+| the same with lz4 | 7 s | 35 s with four tasks and large batches |
+| 1.5 million records in 1,000 partitions, produced with the default `linger.ms` | 155 s on cold nodes | 205 s with four tasks, on warm nodes |
+
+| the mirror's lag, until a consumer on the target has the record | p99 |
+|---|---|
+| 12 partitions, 10,000 records/s | 367 ms |
+| 1,000 partitions, 500 records/s | 1.4 s |
+| 1,000 partitions, 2,000 records/s | 9 s |
+
+### Compaction
+
+One partition on one node with 1 GiB of heap had each key twice, in records of 36 bytes. The time runs from enabling compaction until the log has
+half its size, with `min.cleanable.dirty.ratio=0.01`. Each figure is of one run, on a build between 0.9.0 and 0.10.0, with Java 17.
+
+| | time | CPU time | read | written |
+|---|---|---|---|---|
+| 5 million keys, 0.36 GB | 28 s | 9 s | 2.2 GB | 0.7 GB |
+| 20 million keys, 1.4 GB | 54 s | 26 s | 5.8 GB | 1.5 GB |
+| 20 million keys on Kafka 4.3.2 | 111 s | 117 s | 7.0 GB | 4.7 GB |
+
+### Jobs that a rolling restart repeats
+
+Twelve of Kafka's share consumers ran jobs of 8 s from 12 partitions. Three rolling restarts repeated 13, 17 and 13 jobs on raftlog, and 24, 24 and
+11 on Kafka. The build was between 0.9.0 and 0.10.0.
+
+### What a start reads
+
+With 2 GB in 63 segments and a cold page cache, a node read 1.2 MB from its disk until it was ready. The build was between 0.9.0 and 0.10.0.
+Terabytes were not measured.
+
+### The cost of a metadata command
+
+A command pays only for what it changes. `CommandCostTest` checks that, and prints these times, without running nodes. They are from a build
+before 0.9.0, with Java 17.
+
+| 100 nodes, 100,000 partitions of 3 replicas | ms of CPU time |
+|---|---|
+| remove a node, finish a copy, configure or delete a topic of 100 partitions, create one of 10 | under 0.2 |
+| create 1,000 partitions | 4 |
+| queue 500 moves | 6 |
+| replace a disk with 3,000 replicas | 10 |
+| create 10,000 partitions, the most in one command | 20 |
+| outside the apply thread: plan the repair of a node; plan the share of a new one | 250; 3,000 |
 """
 
 
@@ -195,12 +300,15 @@ def is_disturbed(result):
     return float(result["foreign_share"] or 0) > MAX_FOREIGN_SHARE
 
 
+def marks(rounds):
+    return " †" * any(map(is_cold, rounds)) + " ‡" * any(map(is_disturbed, rounds))
+
+
 def spread(rounds, field):
     figures = values(rounds, field)
     return (number(median(figures))
             + f" ({number(min(figures))} to {number(max(figures))})" * (len(figures) > 1)
-            + " †" * any(map(is_cold, rounds))
-            + " ‡" * any(map(is_disturbed, rounds)))
+            + marks(rounds))
 
 
 def cpu(rounds):
@@ -296,20 +404,22 @@ def summary(results):
     """Draws the README's chart: the medians of a few rows, with Kafka's client on every system."""
     systems = {"raftlog": "raftlog, with fsync", **KAFKAS}
     left, panel, longest, top, line = 156, 200, 130, 56, 24
-    width, height = left + panel * len(SUMMARY) + 4, top + line * len(systems) + 30
+    width, height = left + panel * len(SUMMARY) + 4, top + line * len(systems) + 46
     shapes = [f'<rect class="card" x="0.5" y="0.5" width="{width - 1}" height="{height - 1}" rx="6"/>']
     shapes += [f'<text x="16" y="{top + line * index + 13}">{name}</text>' for index, name in enumerate(systems.values())]
     for column, (title, unit, row, field) in enumerate(SUMMARY):
         x = left + panel * column
         shapes += [f'<text x="{x}" y="26" font-weight="bold">{title}</text>', f'<text class="note" x="{x}" y="43">{unit}</text>']
         medians = [median(values(rounds_of(results, row, system), field)) for system in systems]
-        for index, figure in enumerate(medians):
+        for index, (system, figure) in enumerate(zip(systems, medians)):
             y, length = top + line * index, max(1, round(longest * figure / max(medians)))
             shapes += [f'<rect class="{"theirs" if index else "ours"}" x="{x}" y="{y}" width="{length}" height="17" rx="2"/>',
-                       f'<text x="{x + length + 6}" y="{y + 13}">{number(figure)}</text>']
+                       f'<text x="{x + length + 6}" y="{y + 13}">{number(figure)}{marks(rounds_of(results, row, system))}</text>']
     kafka = next(each for each in results if each["system"] in KAFKAS)
-    shapes.append(f'<text class="note" x="16" y="{height - 13}">Kafka {kafka["version"]}, and its Java producer with default settings. '
+    shapes.append(f'<text class="note" x="16" y="{height - 29}">Kafka {kafka["version"]}, and its Java producer with default settings. '
                   f'Three nodes and the client share one machine with {escape(kafka["machine"])}.</text>')
+    shapes.append(f'<text class="note" x="16" y="{height - 13}">Medians of rounds that vary widely. † A round was not warm. '
+                  '‡ A round was disturbed. Either may understate that system.</text>')
     return "\n".join([f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}" '
                       'font-family="Helvetica, Arial, sans-serif" font-size="13">', SUMMARY_STYLE, *shapes, "</svg>\n"])
 

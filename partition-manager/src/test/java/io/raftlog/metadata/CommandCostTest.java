@@ -56,7 +56,7 @@ class CommandCostTest {
     }
 
     @Test
-    @LongRunning("a benchmark: it prints the times for docs/reference/performance.md")
+    @LongRunning("a benchmark: it prints the times for docs/reference/benchmarks.md")
     void aHundredNodesWithAHundredThousandPartitionsAreRepairedAndBalanced() {
         PlannedCluster cluster = cluster(100, 1_000, 100);
         System.out.println("partners of a node: " + cluster.partners());
