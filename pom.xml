@@ -372,7 +372,7 @@
         </exclusions>
       </dependency>
       <dependency>
-        <!-- Without its HTTP clients, which would bring another Netty. -->
+        <!-- Without its asynchronous HTTP client, which would bring another Netty. -->
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>s3</artifactId>
         <version>${aws.version}</version>
@@ -380,10 +380,6 @@
           <exclusion>
             <groupId>software.amazon.awssdk</groupId>
             <artifactId>netty-nio-client</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>software.amazon.awssdk</groupId>
-            <artifactId>apache5-client</artifactId>
           </exclusion>
         </exclusions>
       </dependency>
@@ -397,16 +393,12 @@
             <groupId>software.amazon.awssdk</groupId>
             <artifactId>netty-nio-client</artifactId>
           </exclusion>
-          <exclusion>
-            <groupId>software.amazon.awssdk</groupId>
-            <artifactId>apache5-client</artifactId>
-          </exclusion>
         </exclusions>
       </dependency>
       <dependency>
-        <!-- The SDK's client on the JDK's HttpURLConnection. -->
+        <!-- The SDK's synchronous HTTP client. -->
         <groupId>software.amazon.awssdk</groupId>
-        <artifactId>url-connection-client</artifactId>
+        <artifactId>apache5-client</artifactId>
         <version>${aws.version}</version>
       </dependency>
       <dependency>

@@ -43,6 +43,9 @@
   <!-- At DEBUG, gRPC logs the headers of each call, which have passwords and tokens. -->
   <logger name="io.grpc.netty.NettyClientHandler" level="ERROR"/>
   <logger name="io.grpc.netty.NettyServerHandler" level="ERROR"/>
+  <!-- At DEBUG, these log the requests to a bucket, with records, session tokens and the password of a proxy. -->
+  <logger name="org.apache.hc" level="ERROR"/>
+  <logger name="software.amazon.awssdk.http.auth" level="ERROR"/>
   <root level="${raftlog.log.level:-INFO}">
     <appender-ref ref="file"/>
   </root>

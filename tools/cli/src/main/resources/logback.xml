@@ -13,6 +13,9 @@
   <!-- At DEBUG, gRPC logs the headers of each call, which have passwords and tokens. -->
   <logger name="io.grpc.netty.NettyClientHandler" level="ERROR"/>
   <logger name="io.grpc.netty.NettyServerHandler" level="ERROR"/>
+  <!-- At DEBUG, these log the requests to a bucket, with records, session tokens and the password of a proxy. -->
+  <logger name="org.apache.hc" level="ERROR"/>
+  <logger name="software.amazon.awssdk.http.auth" level="ERROR"/>
   <!-- Ratis names a group's MBean by six bytes of its id, so the names of partitions collide. Nothing reads the MBeans. -->
   <logger name="org.apache.ratis.util.JmxRegister" level="OFF"/>
   <root level="${raftlog.log.level:-ERROR}">

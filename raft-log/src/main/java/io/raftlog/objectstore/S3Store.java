@@ -1,81 +1,86 @@
 package io.raftlog.objectstore;
 
+import com.google.common.base.Strings;
 import com.google.common.base.Throwables;
 import com.google.common.io.ByteSource;
+import com.google.common.io.Closer;
 import io.raftlog.protocol.Names;
-import io.raftlog.tls.PemFile;
-import io.raftlog.tls.TlsFileException;
-import io.raftlog.tls.TrustedCas;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.net.URI;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.Base64;
-import java.util.Optional;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.function.LongFunction;
 import java.util.regex.Matcher;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.TrustManager;
-import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
-import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.ResponseInputStream;
-import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
-import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
-import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
-import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
-import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
-import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
-import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
 import software.amazon.awssdk.services.s3.S3Client;
-import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
- * An {@link ObjectStore} with the S3 API. Credentials and the region come from AWS's default chains.
+ * An {@link ObjectStore} with the S3 API.
  *
  * <p>It uses four requests, which every compatible store has. An object is written with a single PUT, so an interruption leaves no
- * multipart upload behind.
+ * multipart upload behind. The SDK throws more than {@code SdkException}, as for a malformed response, so each of its unchecked
+ * exceptions becomes an {@link IOException}.
  */
 public final class S3Store implements ObjectStore {
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
-
     /** A write to a socket has no timeout. So an upload gets a deadline by its size, at this rate. */
     private static final long MIN_BYTES_PER_SECOND = 128 << 10;
 
-    /** As many as a node has downloads in flight. The JDK keeps five, so a replay would pay for many TCP and TLS handshakes. */
-    private static final int MAX_IDLE_CONNECTIONS = 64;
-
-    private static final int MAX_ATTEMPTS = 8;
     private static final int FORBIDDEN = 403;
     private static final int RANGE_NOT_SATISFIABLE = 416;
+
+    /** @param next the continuation token; null on the last page */
+    private record Page(
+            Map<String, Metadata> objects,
+            List<String> commonPrefixes,
+            @Nullable String next) {}
 
     private final String bucket;
     /** Empty, or ends with a slash. */
     private final String prefix;
 
     private final S3Options options;
+    private final LongFunction<Duration> uploadTimeout;
     private final S3Client client;
+    private final String route;
 
-    private S3Store(String bucket, String prefix, S3Options options, S3Client client) {
-        this.bucket = bucket;
-        this.prefix = prefix;
+    /** @param uploadTimeout of one attempt, by the size of the object */
+    S3Store(String url, S3Options options, LongFunction<Duration> uploadTimeout) throws IOException {
+        Matcher parts = S3Options.URL.matcher(url);
+        if (!parts.matches()) {
+            // The URL is not repeated, because it may contain a password.
+            throw new IllegalArgumentException("the URL of a bucket is invalid");
+        }
+        S3Connection connection = S3Connection.open(options);
+        this.bucket = parts.group(1);
+        this.prefix = parts.group(2).isEmpty() ? "" : parts.group(2).substring(1) + "/";
         this.options = options;
-        this.client = client;
+        this.uploadTimeout = uploadTimeout;
+        this.client = connection.client();
+        this.route = connection.route();
     }
 
     /**
@@ -85,73 +90,7 @@ public final class S3Store implements ObjectStore {
      * @throws NoCredentialsException if there are none
      */
     public static S3Store open(String url, S3Options options) throws IOException {
-        Matcher parts = S3Options.URL.matcher(url);
-        if (!parts.matches()) {
-            // The URL is not repeated, because it may contain a password.
-            throw new IllegalArgumentException("the URL of a bucket is invalid");
-        }
-        String prefix = parts.group(2).isEmpty() ? "" : parts.group(2).substring(1) + "/";
-        return new S3Store(parts.group(1), prefix, options, client(options));
-    }
-
-    private static S3Client client(S3Options options) throws IOException {
-        System.getProperties().putIfAbsent("http.maxConnections", String.valueOf(MAX_IDLE_CONNECTIONS));
-        UrlConnectionHttpClient.Builder http = UrlConnectionHttpClient.builder()
-                .connectionTimeout(CONNECT_TIMEOUT)
-                .socketTimeout(REQUEST_TIMEOUT);
-        if (options.caFile().isPresent()) {
-            TrustManager[] trust = trust(options.caFile().get());
-            http.tlsTrustManagersProvider(() -> trust);
-        }
-        boolean isAmazon = options.endpoint().isEmpty();
-        S3ClientBuilder client = S3Client.builder()
-                .httpClientBuilder(http)
-                .credentialsProvider(credentials())
-                .region(options.region().map(Region::of).orElseGet(() -> region(isAmazon)))
-                .crossRegionAccessEnabled(isAmazon)
-                .forcePathStyle(!isAmazon)
-                // Many compatible stores know neither the SDK's newer checksums nor its chunked encoding.
-                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-                .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-                .serviceConfiguration(service -> service.chunkedEncodingEnabled(false))
-                .overrideConfiguration(calls -> calls.retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                        .maxAttempts(MAX_ATTEMPTS)
-                        .build()));
-        options.endpoint().ifPresent(client::endpointOverride);
-        return client.build();
-    }
-
-    private static DefaultCredentialsProvider credentials() throws NoCredentialsException {
-        DefaultCredentialsProvider chain = DefaultCredentialsProvider.builder().build();
-        try {
-            chain.resolveCredentials();
-            return chain;
-        } catch (SdkException e) {
-            chain.close();
-            throw new NoCredentialsException(String.valueOf(e.getMessage()).replaceFirst("(?s)^.*?\\) : ", ""));
-        }
-    }
-
-    /** For another store the instance metadata is not asked, which takes seconds outside AWS. Most of them accept any region. */
-    private static Region region(boolean isAmazon) {
-        AwsRegionProviderChain chain = isAmazon
-                ? new DefaultAwsRegionProviderChain()
-                : new AwsRegionProviderChain(new SystemSettingsRegionProvider(), new AwsProfileRegionProvider());
-        try {
-            return chain.getRegion();
-        } catch (SdkException notSet) {
-            return Region.US_EAST_1;
-        }
-    }
-
-    private static TrustManager[] trust(Path caFile) throws IOException {
-        try {
-            return new TrustManager[] {
-                TrustedCas.trustManagerOf(PemFile.read(caFile).certificates())
-            };
-        } catch (TlsFileException e) {
-            throw new IOException("cannot use the CAs of the bucket: " + e.getMessage(), e);
-        }
+        return new S3Store(url, options, bytes -> HttpClients.READ_TIMEOUT.plusSeconds(bytes / MIN_BYTES_PER_SECOND));
     }
 
     @Override
@@ -163,16 +102,17 @@ public final class S3Store implements ObjectStore {
     public void put(String key, ByteSource content) throws IOException {
         long bytes = content.size();
         String md5 = md5(content);
-        Duration timeout = REQUEST_TIMEOUT.plusSeconds(bytes / MIN_BYTES_PER_SECOND);
-        try {
+        // The SDK does not close the stream of an attempt that the server refuses before its body.
+        try (Closer streams = Closer.create()) {
             client.putObject(
                     put -> put.bucket(bucket)
                             .key(prefix + key)
                             .contentMD5(md5)
                             .storageClass(options.storageClass().orElse(null))
-                            .overrideConfiguration(call -> call.apiCallAttemptTimeout(timeout)),
-                    RequestBody.fromContentProvider(() -> open(content), bytes, "application/octet-stream"));
-        } catch (SdkException e) {
+                            .overrideConfiguration(call -> call.apiCallAttemptTimeout(uploadTimeout.apply(bytes))),
+                    RequestBody.fromContentProvider(
+                            () -> streams.register(open(content)), bytes, "application/octet-stream"));
+        } catch (RuntimeException e) {
             throw failure("PutObject", key, e);
         }
     }
@@ -206,14 +146,59 @@ public final class S3Store implements ObjectStore {
 
     @Override
     public void forEach(String keyPrefix, Visitor visitor) throws IOException {
-        try {
-            for (S3Object object : client.listObjectsV2Paginator(
-                            list -> list.bucket(bucket).prefix(prefix + keyPrefix))
-                    .contents()) {
-                visitor.visit(
-                        object.key().substring(prefix.length()), new Metadata(object.size(), object.lastModified()));
+        String token = null;
+        do {
+            Page page = page(keyPrefix, null, token);
+            for (Map.Entry<String, Metadata> object : page.objects().entrySet()) {
+                visitor.visit(object.getKey(), object.getValue());
             }
-        } catch (SdkException e) {
+            token = page.next();
+        } while (token != null);
+    }
+
+    @Override
+    public NavigableSet<String> folders(String keyPrefix) throws IOException {
+        NavigableSet<String> names = new TreeSet<>();
+        String token = null;
+        do {
+            Page page = page(keyPrefix, "/", token);
+            // A store that ignores the delimiter lists the objects of the folders instead.
+            Stream.concat(page.commonPrefixes().stream(), page.objects().keySet().stream())
+                    .filter(key -> key.indexOf('/', keyPrefix.length()) >= 0)
+                    .forEach(key -> names.add(key.substring(keyPrefix.length(), key.indexOf('/', keyPrefix.length()))));
+            token = page.next();
+        } while (token != null);
+        return names;
+    }
+
+    /** The SDK's paginator is not used, because it takes any response without a token for the last page. */
+    private Page page(String keyPrefix, @Nullable String delimiter, @Nullable String token) throws IOException {
+        try {
+            ListObjectsV2Response response = client.listObjectsV2(list -> list.bucket(bucket)
+                    .prefix(prefix + keyPrefix)
+                    .delimiter(delimiter)
+                    .continuationToken(token));
+            if (response.isTruncated() == null && response.name() == null) {
+                throw new IllegalStateException("the response is not a listing");
+            }
+            String next = Strings.emptyToNull(response.nextContinuationToken());
+            if (Objects.requireNonNullElse(response.isTruncated(), false) && (next == null || next.equals(token))) {
+                throw new IllegalStateException("the listing is truncated, but has no new continuation token");
+            }
+            Map<String, Metadata> objects = new LinkedHashMap<>();
+            for (S3Object object : response.contents()) {
+                objects.put(
+                        object.key().substring(prefix.length()),
+                        new Metadata(object.size(), Objects.requireNonNull(object.lastModified(), "LastModified")));
+            }
+            return new Page(
+                    objects,
+                    response.commonPrefixes().stream()
+                            .map(CommonPrefix::prefix)
+                            .map(common -> common.substring(prefix.length()))
+                            .toList(),
+                    next);
+        } catch (RuntimeException e) {
             throw failure("ListBucket", keyPrefix, e);
         }
     }
@@ -224,28 +209,40 @@ public final class S3Store implements ObjectStore {
             client.deleteObject(delete -> delete.bucket(bucket).key(prefix + key));
         } catch (NoSuchKeyException absent) {
             // Amazon's S3 reports a success for this, and some other stores do not.
-        } catch (SdkException e) {
+        } catch (RuntimeException e) {
             throw failure("DeleteObject", key, e);
         }
     }
 
     /** @param action as a policy names it */
-    private IOException failure(String action, String key, SdkException cause) {
+    private IOException failure(String action, String key, RuntimeException cause) {
         String reason;
-        if (cause instanceof NoSuchBucketException) {
-            reason = "there is no bucket " + bucket + "; create it first";
-        } else if (cause instanceof S3Exception refusal) {
-            reason = "the server answers " + refusal.statusCode() + " "
-                    + Optional.ofNullable(refusal.awsErrorDetails().errorCode()).orElse("")
-                    + (refusal.statusCode() == FORBIDDEN
-                            ? "; check the credentials, $AWS_REGION, and that a policy allows s3:" + action
-                            : ": " + refusal.awsErrorDetails().errorMessage());
+        if (cause instanceof S3Exception refusal) {
+            reason = describe(refusal, action);
         } else {
             boolean isTls = Throwables.getCausalChain(cause).stream().anyMatch(SSLException.class::isInstance);
-            reason = options.endpoint().map(URI::toString).orElse("Amazon's S3") + ": " + Throwables.getRootCause(cause)
+            reason = route + ": " + Throwables.getRootCause(cause)
                     + (isTls ? "; a private CA belongs in --s3-ca, or in remote.ca of a node" : "");
         }
         return new IOException(action + " of " + urlOf(key) + " has failed: " + Names.escaped(reason), cause);
+    }
+
+    private String describe(S3Exception refusal, String action) {
+        String code = refusal.awsErrorDetails().errorCode();
+        if (code == null) {
+            // The response may be that of a proxy or a load balancer.
+            return route + " answers " + refusal.statusCode() + " "
+                    + refusal.awsErrorDetails().sdkHttpResponse().statusText().orElse("");
+        }
+        String message = Strings.nullToEmpty(refusal.awsErrorDetails().errorMessage());
+        String answer = "the server answers " + refusal.statusCode() + " " + code
+                + (message.isEmpty() ? "" : ": " + message.replaceFirst("\\.$", ""));
+        if (refusal instanceof NoSuchBucketException) {
+            return answer + "; there is no bucket " + bucket + ", so create it first";
+        }
+        return refusal.statusCode() == FORBIDDEN && !code.equals("InvalidObjectState")
+                ? answer + "; check the credentials, $AWS_REGION, and that a policy allows s3:" + action
+                : answer;
     }
 
     @Override
@@ -266,7 +263,12 @@ public final class S3Store implements ObjectStore {
             this.key = key;
             this.position = position;
             this.body = request();
-            this.end = position + body.response().contentLength();
+            Long bytes = body.response().contentLength();
+            if (bytes == null) {
+                body.abort();
+                throw failure("GetObject", key, new IllegalStateException("the response has no Content-Length"));
+            }
+            this.end = position + bytes;
         }
 
         private ResponseInputStream<GetObjectResponse> request() throws IOException {
@@ -276,7 +278,7 @@ public final class S3Store implements ObjectStore {
                         get -> get.bucket(bucket).key(prefix + key).range(range.equals("bytes=0-") ? null : range));
             } catch (NoSuchKeyException e) {
                 throw new NoSuchFileException(urlOf(key));
-            } catch (SdkException e) {
+            } catch (RuntimeException e) {
                 throw e instanceof S3Exception refusal && refusal.statusCode() == RANGE_NOT_SATISFIABLE
                         ? new EOFException(urlOf(key) + " ends before byte " + position)
                         : failure("GetObject", key, e);
@@ -299,8 +301,9 @@ public final class S3Store implements ObjectStore {
                     }
                     position += count;
                     return count;
-                } catch (IOException | SdkException e) {
-                    if (attempt == MAX_ATTEMPTS || Thread.currentThread().isInterrupted()) {
+                } catch (IOException | RuntimeException e) {
+                    if (attempt == S3Connection.MAX_ATTEMPTS
+                            || Thread.currentThread().isInterrupted()) {
                         throw new IOException(urlOf(key) + " breaks off at byte " + position + ": " + e, e);
                     }
                     body.abort();
