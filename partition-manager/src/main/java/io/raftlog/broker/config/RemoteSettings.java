@@ -18,6 +18,7 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -40,6 +41,7 @@ public record RemoteSettings(
     public static final String URL = "remote.url";
 
     private static final String ENDPOINT = "remote.endpoint";
+    private static final String ADDRESSING = "remote.addressing";
     private static final String REGION = "remote.region";
     private static final String CA = "remote.ca";
     private static final String STORAGE_CLASS = "remote.storage.class";
@@ -68,6 +70,13 @@ public record RemoteSettings(
                         matching(S3Options.ENDPOINT, "http://HOST:PORT or https://HOST:PORT"),
                         MEDIUM,
                         "The server of the bucket. Empty: Amazon's S3.")
+                .define(
+                        ADDRESSING,
+                        STRING,
+                        "",
+                        matching(Pattern.compile("path|virtual"), "path or virtual"),
+                        LOW,
+                        "Whether requests name the bucket in the path, or as a virtual host: BUCKET.HOST. Empty: path if remote.endpoint is set, else virtual.")
                 .define(REGION, STRING, "", LOW, "The region of the bucket. Empty: from AWS's usual places.")
                 .define(
                         CA,
@@ -127,7 +136,7 @@ public record RemoteSettings(
         Function<String, Optional<String>> text =
                 key -> Optional.of((String) values.apply(key)).filter(value -> !value.isEmpty());
         String url = (String) values.apply(URL);
-        for (String key : List.of(ENDPOINT, REGION, CA, STORAGE_CLASS)) {
+        for (String key : List.of(ENDPOINT, ADDRESSING, REGION, CA, STORAGE_CLASS)) {
             if (text.apply(key).isPresent() && !url.startsWith("s3:")) {
                 throw broken(
                         TlsSettings.place(settings, key) + key + " is set, but " + URL + " names no bucket",
@@ -140,7 +149,9 @@ public record RemoteSettings(
                         text.apply(ENDPOINT).map(URI::create),
                         text.apply(REGION),
                         TlsSettings.path(settings, CA),
-                        text.apply(STORAGE_CLASS)),
+                        text.apply(STORAGE_CLASS),
+                        text.apply(ADDRESSING)
+                                .map(style -> S3Options.Addressing.valueOf(style.toUpperCase(Locale.ROOT)))),
                 Duration.ofMillis((Long) values.apply(DELETE_DELAY_MS)),
                 (Long) values.apply(UPLOAD_RATE),
                 (Long) values.apply(DOWNLOAD_RATE));

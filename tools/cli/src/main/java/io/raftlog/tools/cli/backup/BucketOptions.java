@@ -39,6 +39,13 @@ final class BucketOptions {
     @Nullable
     Path caFile;
 
+    @Option(
+            names = "--s3-addressing",
+            paramLabel = "STYLE",
+            description =
+                    "Name the bucket in the path of requests (path), or as BUCKET.HOST (virtual). Default: path with an endpoint, else virtual.")
+    S3Options.@Nullable Addressing addressing;
+
     /** @param location a path, or a URL */
     BackupStore open(String location, Stdio stdio) throws IOException {
         if (!URL.matcher(location).matches()) {
@@ -67,7 +74,8 @@ final class BucketOptions {
                 Optional.ofNullable(caFile)
                         .or(() -> stdio.variable("AWS_CA_BUNDLE").map(Path::of))
                         .map(stdio.directory()::resolve),
-                Optional.empty());
+                Optional.empty(),
+                Optional.ofNullable(addressing));
         if (!S3Options.URL.matcher(url).matches()) {
             // The URL is not repeated, because it may contain a password.
             throw CommandFailure.usage(
