@@ -1,5 +1,6 @@
 package io.raftlog.tools.cluster;
 
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -22,7 +23,7 @@ public record ProcessIdentity(long pid, String startMark) {
 
     /** Returns the identity of the process with this pid, or empty if there is no such process or it is a zombie. */
     public static Optional<ProcessIdentity> of(long pid) {
-        if (Files.isDirectory(PROC.resolve("self"))) {
+        if (hasProc()) {
             return fromProc(pid);
         }
         return ProcessHandle.of(pid)
@@ -45,6 +46,9 @@ public record ProcessIdentity(long pid, String startMark) {
 
     /** Whether the process was stopped by a signal, as by {@code raftlog local pause}. */
     public boolean isPaused() {
+        if (!hasProc()) {
+            return isPausedByPs();
+        }
         try {
             String stat = Files.readString(PROC.resolve(pid + "/stat"));
             return isAlive() && fieldsAfterName(stat)[0].equals("T");
@@ -53,13 +57,27 @@ public record ProcessIdentity(long pid, String startMark) {
         }
     }
 
+    /** For a system without {@code /proc}, such as macOS. Further letters may follow that of the state. */
+    boolean isPausedByPs() {
+        try {
+            Process ps = new ProcessBuilder("ps", "-o", "state=", "-p", Long.toString(pid))
+                    .redirectError(ProcessBuilder.Redirect.DISCARD)
+                    .start();
+            try (BufferedReader state = ps.inputReader()) {
+                return state.readAllAsString().strip().startsWith("T") && isAlive();
+            }
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     /**
      * Returns whether all threads of the process are stopped, which happens shortly after {@code SIGSTOP} is sent.
-     * Always returns true on a system without {@code /proc}.
+     * Without {@code /proc}, only the state of the whole process is known.
      */
     public boolean isFullyPaused() {
-        if (!Files.isDirectory(PROC.resolve("self"))) {
-            return true;
+        if (!hasProc()) {
+            return isPausedByPs();
         }
         try (DirectoryStream<Path> threads = Files.newDirectoryStream(PROC.resolve(pid + "/task"))) {
             for (Path thread : threads) {
@@ -72,6 +90,10 @@ public record ProcessIdentity(long pid, String startMark) {
             // A thread exited during the check, so the process is still running.
             return false;
         }
+    }
+
+    private static boolean hasProc() {
+        return Files.isDirectory(PROC.resolve("self"));
     }
 
     private static Optional<ProcessIdentity> fromProc(long pid) {

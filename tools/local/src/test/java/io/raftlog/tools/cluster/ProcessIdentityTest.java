@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class ProcessIdentityTest {
     private static final String TAIL = " 1 1 1 0 -1 4194304 0 0 0 0 0 0 0 0 20 0 1 0 98765 0 0";
@@ -19,6 +20,29 @@ class ProcessIdentityTest {
 
         assertThat(identity.isAlive()).isFalse();
         assertThat(ProcessIdentity.of(process.pid())).isEmpty();
+    }
+
+    @Test
+    @Timeout(60)
+    void psTellsAPausedProcessFromARunningOne() throws IOException, InterruptedException {
+        Process process = new ProcessBuilder("sleep", "60").start();
+        try {
+            ProcessIdentity identity = ProcessIdentity.of(process.pid()).orElseThrow();
+            assertThat(identity.isPausedByPs()).isFalse();
+
+            new ProcessBuilder("sh", "-c", "kill -STOP " + process.pid())
+                    .start()
+                    .waitFor();
+            while (!identity.isFullyPaused()) {
+                Thread.sleep(1);
+            }
+
+            assertThat(identity.isPausedByPs()).isTrue();
+            assertThat(new ProcessIdentity(process.pid(), "reused").isPausedByPs())
+                    .isFalse();
+        } finally {
+            process.destroyForcibly();
+        }
     }
 
     @Test
