@@ -115,6 +115,7 @@ serviceAccount:
   create: false
   # Empty: the name of the StatefulSet if the account is created, and else the namespace's default account.
   name: ""
+  # Such as the role for a bucket. They need create: true.
   annotations: {}
   # Whether pods get the account's token. A node does not need it.
   automount: false

@@ -11,6 +11,9 @@
 {{- if not (hasKey .Values "admissionPolicy") }}
 {{- fail "--reuse-values leaves out the defaults of a newer chart: use helm upgrade --reset-then-reuse-values" }}
 {{- end }}
+{{- if and (.Values.serviceAccount).annotations (not .Values.serviceAccount.create) }}
+{{- fail "the chart annotates only an account that it creates: set serviceAccount.create=true, or annotate your own account and remove serviceAccount.annotations" }}
+{{- end }}
 {{- $name := include "raftlog.fullname" . }}
 {{- if gt (len $name) 52 }}
 {{- fail (printf "Kubernetes creates no pods for a name of more than 52 characters, such as %s: set a shorter fullnameOverride" $name) }}

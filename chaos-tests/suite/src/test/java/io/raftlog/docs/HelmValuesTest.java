@@ -1,6 +1,7 @@
 package io.raftlog.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.fault.system.SystemTool;
 import io.raftlog.tier.LongRunning;
@@ -64,6 +65,12 @@ class HelmValuesTest {
         assertThat(pod.at("/containers/1/name").asString()).isEqualTo("beside");
         assertThat(pod.findValuesAsString("topologyKey"))
                 .containsExactly("kubernetes.io/hostname", "shelf", "topology.kubernetes.io/zone", "room");
+    }
+
+    @Test
+    void aRoleThatNoAccountWouldGetIsRefused() {
+        assertThatThrownBy(() -> render("serviceAccount: {annotations: {role: archive}}"))
+                .hasMessageContaining("serviceAccount.create=true");
     }
 
     @Test
