@@ -7,6 +7,6 @@
  * </pre>
  */
 @NullMarked
-package io.raftlog.broker.search;
+package io.raftlog.tools.search;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package io.raftlog.broker.search;
+package io.raftlog.tools.search;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

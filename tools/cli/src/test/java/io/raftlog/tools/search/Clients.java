@@ -1,4 +1,4 @@
-package io.raftlog.broker.search;
+package io.raftlog.tools.search;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

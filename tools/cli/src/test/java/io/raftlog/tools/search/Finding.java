@@ -1,4 +1,4 @@
-package io.raftlog.broker.search;
+package io.raftlog.tools.search;
 
 /** A law that a history can break. */
 enum Finding {

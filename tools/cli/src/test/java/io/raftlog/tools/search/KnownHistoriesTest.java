@@ -1,4 +1,4 @@
-package io.raftlog.broker.search;
+package io.raftlog.tools.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.raftlog.broker.search;
+package io.raftlog.tools.search;
 
 import com.google.protobuf.TextFormat;
 import io.grpc.MethodDescriptor;

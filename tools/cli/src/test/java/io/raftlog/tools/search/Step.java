@@ -1,4 +1,4 @@
-package io.raftlog.broker.search;
+package io.raftlog.tools.search;
 
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.raft.journal.SavedLog;

@@ -1,4 +1,4 @@
-package io.raftlog.broker.search;
+package io.raftlog.tools.search;
 
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.tier.TestPorts;

@@ -1,4 +1,4 @@
-package io.raftlog.broker.search;
+package io.raftlog.tools.search;
 
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.LocalDisk;
