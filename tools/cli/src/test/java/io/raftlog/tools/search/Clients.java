@@ -10,8 +10,6 @@ import io.raftlog.protocol.v1.BeginTransactionResponse;
 import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.CommitOffsetsRequest;
-import io.raftlog.protocol.v1.FetchPartition;
-import io.raftlog.protocol.v1.FetchRequest;
 import io.raftlog.protocol.v1.GetNodeStatusRequest;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
 import io.raftlog.protocol.v1.GroupsGrpc;
@@ -41,7 +39,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
@@ -55,27 +52,19 @@ final class Clients {
     private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(4);
     private static final int TRANSACTION_TIMEOUT_MS = 8_000;
     private static final int SMALL_VALUE_BYTES = 20;
-    private static final int FETCH_BYTES = 1 << 20;
 
     private final Machines machines;
     private final List<PartitionId> partitions;
     private final Ledger ledger;
     private final Random random;
-    private final BiConsumer<Finding, String> findings;
     private final Set<Integer> avoided = new HashSet<>();
     private final Map<Integer, Integer> lastLeaders = new HashMap<>();
 
-    Clients(
-            Machines machines,
-            List<PartitionId> partitions,
-            Ledger ledger,
-            Random random,
-            BiConsumer<Finding, String> findings) {
+    Clients(Machines machines, List<PartitionId> partitions, Ledger ledger, Random random) {
         this.machines = machines;
         this.partitions = partitions;
         this.ledger = ledger;
         this.random = random;
-        this.findings = findings;
     }
 
     /** The nodes that a recovery has given up. The caller updates the set. What they acknowledge is abandoned. */
@@ -127,14 +116,12 @@ final class Clients {
     /** Asks the last known leader first, to save CPU time. */
     Optional<Integer> leader(int partition) {
         PartitionId id = partitions.get(partition);
-        var request =
-                GetNodeStatusRequest.newBuilder().setTopicId(id.getTopicId()).build();
         NavigableMap<Integer, NodeProcess> nodes = nodes();
         Optional<Integer> leader = nodes.keySet().stream()
                 .sorted(Comparator.comparing(nodeId -> !nodeId.equals(lastLeaders.get(partition))))
                 .filter(nodeId -> Objects.requireNonNull(nodes.get(nodeId))
-                        .call(ClusterGrpc.getGetNodeStatusMethod(), request)
-                        .filter(status -> status.getReplicasList().stream().anyMatch(ReplicaStatus::getWritable))
+                        .replica(id)
+                        .filter(ReplicaStatus::getWritable)
                         .isPresent())
                 .findFirst();
         leader.ifPresent(nodeId -> lastLeaders.put(partition, nodeId));
@@ -177,7 +164,7 @@ final class Clients {
 
     private CompletableFuture<Optional<ProduceResponse>> produce(
             NodeProcess leader, List<Ledger.Entry> entries, Transaction transaction) {
-        var builder = new RecordBatchBuilder(CompressionCodec.NONE, FETCH_BYTES);
+        var builder = new RecordBatchBuilder(CompressionCodec.NONE, Fetched.MAX_BYTES);
         for (Ledger.Entry entry : entries) {
             builder.tryAppend(
                     System.currentTimeMillis(), UTF_8.encode("key-" + entry.key), entry.value.duplicate(), List.of());
@@ -267,43 +254,22 @@ final class Clients {
 
     /** Reads a node's replica from its start, until its end or an error. Returns the values by offset. */
     Map<Long, ByteBuffer> read(int nodeId, int partition) {
-        Map<Long, ByteBuffer> values = new TreeMap<>();
-        long next = 0;
-        for (long from = -1; from < next; ) {
-            from = next;
-            byte[] fetched = fetch(nodeId, partition, from);
-            int position = 0;
-            for (BatchScanner.Batch batch : BatchScanner.scan(fetched)) {
-                if (batch.position() == position) {
-                    values.putAll(batch.values());
-                    next = Math.max(next, batch.nextOffset());
-                    position += batch.bytes();
-                }
-            }
-            if (position < fetched.length) {
-                findings.accept(
-                        Finding.WRONG_BYTES,
-                        "node " + nodeId + " has served a damaged batch at " + History.topicOf(partition) + "@" + next);
-                break;
-            }
+        NodeProcess node = nodes().get(nodeId);
+        if (node == null) {
+            return Map.of();
         }
-        ledger.read(nodeId, partition, values, next);
-        return values;
+        Fetched fetched = Fetched.from(node, nodeId, partitions.get(partition));
+        ledger.read(nodeId, partition, fetched);
+        return fetched.values();
     }
 
-    private byte[] fetch(int nodeId, int partition, long offset) {
-        var request = FetchRequest.newBuilder()
-                .setMaxBytes(FETCH_BYTES)
-                .setRack(History.rackOf(nodeId))
-                .addPartitions(FetchPartition.newBuilder()
-                        .setPartition(partitions.get(partition))
-                        .setOffset(offset)
-                        .setMaxBytes(FETCH_BYTES))
-                .build();
-        return Optional.ofNullable(nodes().get(nodeId))
-                .flatMap(node -> node.call(BrokerGrpc.getFetchMethod(), request))
-                .filter(response -> response.getPartitionsCount() > 0)
-                .map(response -> response.getPartitions(0).getBatches().toByteArray())
-                .orElse(new byte[0]);
+    /** Like {@link #read}, from the leader. */
+    Map<Long, ByteBuffer> readFromLeader(int partition) {
+        return leader(partition).map(nodeId -> read(nodeId, partition)).orElse(Map.of());
+    }
+
+    /** The records that the leader serves now. */
+    List<Ledger.Entry> readable(int partition) {
+        return ledger.among(partition, readFromLeader(partition));
     }
 }

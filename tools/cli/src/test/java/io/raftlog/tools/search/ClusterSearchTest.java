@@ -31,7 +31,7 @@ class ClusterSearchTest {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(Long.getLong("raftlog.search.seconds", 600));
         long first = Long.getLong("raftlog.seed", new Random().nextInt(1_000_000_000));
 
-        List<HistoryRun.Result> results = assertNoFinding(
+        List<Trace> results = assertNoFinding(
                 seeds.isEmpty()
                         ? LongStream.iterate(first, seed -> System.nanoTime() - end < 0, seed -> seed + 1)
                                 .mapToObj(ClusterSearchTest::history)
@@ -41,7 +41,7 @@ class ClusterSearchTest {
 
         // The generator cannot know which files will exist, so some of its faults miss.
         System.out.printf(
-                "in %d of them a fault has hit nothing%n",
+                "in %d of them a step has hit nothing%n",
                 results.stream().filter(result -> !result.misses().isEmpty()).count());
     }
 
@@ -52,12 +52,13 @@ class ClusterSearchTest {
     }
 
     /** Runs several clusters at a time, because each mostly waits for its timers. */
-    static List<HistoryRun.Result> assertNoFinding(Stream<History> histories, int clusters) throws Exception {
+    static List<Trace> assertNoFinding(Stream<History> histories, int clusters) throws Exception {
         Path folder = Files.createTempDirectory("cluster-search");
         Files.createDirectories(REPORTS);
         var free = new Semaphore(clusters);
-        List<CompletableFuture<HistoryRun.Result>> runs = new ArrayList<>();
+        List<CompletableFuture<Trace>> runs = new ArrayList<>();
         long start = System.nanoTime();
+        DirectoryServer.LOGIN.forEach(System::setProperty);
         histories.forEachOrdered(history -> {
             free.acquireUninterruptibly();
             Path own = folder.resolve(String.valueOf(runs.size()));
@@ -66,20 +67,23 @@ class ClusterSearchTest {
                             .whenComplete((result, failure) -> free.release()));
         });
         free.acquire(clusters);
+        DirectoryServer.LOGIN.keySet().forEach(System::clearProperty);
         System.out.printf(
                 "%d histories in %d s%n", runs.size(), TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start));
         FileTree.delete(folder);
 
-        List<HistoryRun.Result> results =
-                runs.stream().map(CompletableFuture::join).toList();
+        List<Trace> results = runs.stream().map(CompletableFuture::join).toList();
         assertThat(results).filteredOn(result -> !result.findings().isEmpty()).isEmpty();
         return results;
     }
 
-    private static HistoryRun.Result run(History history, Path folder) {
+    private static Trace run(History history, Path folder) {
         try {
-            HistoryRun.Result result = HistoryRun.run(history, folder, SERVICE_TIMEOUT);
+            Trace result = HistoryRun.run(history, folder, SERVICE_TIMEOUT);
             Files.writeString(REPORTS.resolve(history.seed() + ".txt"), result + "\n");
+            if (!result.findings().isEmpty()) {
+                System.out.println("history " + history.seed() + " has found " + result.findings());
+            }
             return result;
         } catch (IOException | RuntimeException e) {
             throw new AssertionError("cannot run " + history, e);

@@ -18,5 +18,19 @@ enum Finding {
     /** A node has quarantined a replica, although no step has harmed its files. */
     INTACT_REPLICA_QUARANTINED,
     /** A node has halted or was refused, although no step has harmed its files or its disk. */
-    INTACT_NODE_STOPPED
+    INTACT_NODE_STOPPED,
+    /** No volume has the metadata, although no fault has destroyed its last copy. Or a volume has lost it beside another founding. */
+    METADATA_REMOVED,
+    /** A second founding passes health or acknowledges records, although it can meet the first. */
+    SECOND_FOUNDING,
+    /** The restore of a backup lacks a record that was readable before and after the backup. */
+    BACKUP_SHORT,
+    /** A backup that {@code --keep} had to spare is gone, or one that is listed cannot be restored. */
+    BACKUP_LOST,
+    /** {@code restore --tiered} succeeds without a record that the leader serves from the bucket, and names no history that has it. */
+    RESTORE_SHORT,
+    /** As {@link #RESTORE_SHORT}, but it fails. */
+    RESTORE_REFUSED,
+    /** A clone has deleted an object with records that its original owes, or the original's newest manifest. */
+    CLONE_DELETED
 }

@@ -46,11 +46,7 @@ final class Histories {
                 steps.add(new Step.SetBucket(random.nextBoolean()));
             }
         }
-        History.Setup setup = history.setup();
-        return new History(
-                history.seed(),
-                new History.Setup(setup.nodes(), setup.scrubMs(), Math.min(setup.checkpointMs(), 5_000), true),
-                steps);
+        return new History(history.seed(), history.setup().withTiering(), steps);
     }
 
     /** Most files are read only at a start, and from the device only after a power cut. */

@@ -22,14 +22,32 @@ record History(long seed, Setup setup, List<Step> steps) {
      * @param scrubMs the scrub's interval; 0 turns it off
      * @param checkpointMs a short one also purges the Raft logs, so that a replica that lags needs a seed
      * @param tiered whether the topics that are not compacted move their records to a bucket
+     * @param grown whether node 1 has founded the cluster alone, and is the only one in {@code cluster.nodes}
      */
-    record Setup(int nodes, long scrubMs, int checkpointMs, boolean tiered) {
+    record Setup(int nodes, long scrubMs, int checkpointMs, boolean tiered, boolean grown) {
         Setup(int nodes, long scrubMs, int checkpointMs) {
-            this(nodes, scrubMs, checkpointMs, false);
+            this(nodes, scrubMs, checkpointMs, false, false);
+        }
+
+        Setup withTiering() {
+            return new Setup(nodes, scrubMs, Math.min(checkpointMs, 5_000), true, grown);
+        }
+
+        Setup grownFromOneNode() {
+            return new Setup(nodes, scrubMs, checkpointMs, tiered, true);
+        }
+
+        List<Integer> ids() {
+            return IntStream.rangeClosed(1, nodes).boxed().toList();
+        }
+
+        /** The number of voters of the metadata, and the first replication factor of the topics. */
+        int voters() {
+            return Math.min(3, nodes);
         }
 
         int founders() {
-            return Math.min(3, nodes);
+            return grown ? 1 : voters();
         }
 
         Map<String, String> settings(int nodeId) {
@@ -43,7 +61,6 @@ record History(long seed, Setup setup, List<Step> steps) {
                     IntStream.rangeClosed(1, founders())
                             .mapToObj(id -> id + "@" + Network.addressOf(id))
                             .collect(Collectors.joining(",")));
-            settings.put("listen", "127.0.0.1:0");
             settings.put("election.timeout.ms", "1000");
             settings.put("peer.silence.ms", "2500");
             settings.put("disk.ballast.bytes", "0");
@@ -61,6 +78,10 @@ record History(long seed, Setup setup, List<Step> steps) {
 
     History(long seed, Setup setup, Step... steps) {
         this(seed, setup, List.of(steps));
+    }
+
+    boolean has(Class<? extends Step> kind) {
+        return steps.stream().anyMatch(kind::isInstance);
     }
 
     static String rackOf(int nodeId) {

@@ -1,9 +1,11 @@
 package io.raftlog.tools.search;
 
+import io.raftlog.common.FileTree;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.protocol.v1.RecoverResponse;
 import io.raftlog.raft.journal.SavedLog;
+import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -13,11 +15,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -35,9 +35,11 @@ import java.util.stream.IntStream;
  *
  * <p>Confined to one thread.
  */
-final class HistoryRun {
+final class HistoryRun implements Closeable {
     private static final Duration DISK_FAULT = Duration.ofSeconds(1);
-    private static final Duration DRILL = Duration.ofSeconds(4);
+    private static final Duration DELETE_DELAY = Duration.ofSeconds(2);
+    /** The time in which a clone or a returned volume meets the other nodes. */
+    private static final Duration ENCOUNTER = Duration.ofSeconds(4);
     /** The time for a scrub to find damage, and to begin a repair. */
     private static final Duration MIN_SETTLING = Duration.ofMillis(1_500);
 
@@ -49,28 +51,19 @@ final class HistoryRun {
     /** The operator gives a node an empty volume after this many failures, once the faults have ended. */
     private static final int MAX_FAILURES = 4;
 
-    /**
-     * @param misses the faults that have hit nothing
-     * @param trace the steps with their times and outcomes, and the findings between them
-     */
-    record Result(History history, Set<Finding> findings, List<Step> misses, List<String> trace) {
-        @Override
-        public String toString() {
-            return "history " + history.seed() + " " + findings + " " + history.setup() + "\n"
-                    + String.join("\n", trace);
-        }
-    }
-
+    private final Path folder;
     private final History history;
     private final Random random;
-    private final long startNanos;
-    private final Set<Finding> findings = EnumSet.noneOf(Finding.class);
-    private final List<Step> misses = new ArrayList<>();
-    private final List<String> trace = new ArrayList<>();
-    private final Ledger ledger = new Ledger(this::found);
+    private final Trace trace;
+    private final Ledger ledger;
+    private final Bucket bucket;
     private final Machines machines;
     private final Clients clients;
     private final Operator operator;
+    private final Foundings foundings;
+    private final Spare spare;
+    private final Backups backups;
+    private final Drills drills;
     private final Map<Integer, Map<Path, byte[]>> snapshots = new HashMap<>();
     /** The nodes whose files a step has damaged or replaced. */
     private final Set<Integer> harmed = new HashSet<>();
@@ -81,73 +74,91 @@ final class HistoryRun {
     /** The survivors of the last recovery that has given up nodes, as long as they have their volumes. */
     private final Set<Integer> survivors = new TreeSet<>();
 
-    /** The nodes whose snapshot of the metadata a step has damaged or wiped. */
-    private final Set<Integer> withoutMetadata = new HashSet<>();
+    /** The nodes that have got empty volumes. */
+    private final Set<Integer> wiped = new HashSet<>();
+
+    /** Whether no volume had the metadata at the last look. */
+    private boolean metadataLost;
+
+    /** Whether some nodes run without their volumes. */
+    private boolean unmounted;
 
     private final Set<Integer> withDiskFaults = new HashSet<>();
     private final Map<Integer, Integer> failures = new HashMap<>();
     private long lastHintNanos;
 
     private HistoryRun(History history, Path folder) throws IOException {
+        NewCluster cluster = NewCluster.of(history.setup(), folder.resolve("new"));
+        this.folder = folder;
         this.history = history;
         this.random = new Random(history.seed());
-        NewCluster cluster = NewCluster.of(history.setup().nodes(), folder.resolve("new"));
-        this.startNanos = System.nanoTime();
-        this.machines = new Machines(folder, history.setup(), history.seed(), this::ended);
-        this.clients = new Clients(machines, cluster.partitions(), ledger, new Random(history.seed()), this::found);
-        this.operator = new Operator(machines, clients, cluster.partitions());
+        this.trace = new Trace(history);
+        this.ledger = new Ledger(trace::found);
+        this.bucket = new Bucket(folder.resolve("bucket"));
+        this.machines = new Machines(
+                folder.resolve("machines"),
+                history.setup(),
+                history.seed(),
+                bucket.settings(history.has(Step.Drill.class) ? Drills.ORIGINAL_DELETE_DELAY : DELETE_DELAY),
+                this::ended);
         for (int nodeId : machines.ids()) {
             machines.volume(nodeId)
                     .write(Objects.requireNonNull(cluster.volumes().get(nodeId)));
         }
+        this.clients = new Clients(machines, cluster.partitions(), ledger, new Random(history.seed()));
+        this.operator = new Operator(machines, clients, cluster.partitions(), ledger);
+        this.foundings = new Foundings(machines, clients, trace);
+        this.spare = new Spare(folder.resolve("spare"), ledger);
+        this.backups = new Backups(folder.resolve("backups"), machines, clients, spare, trace);
+        this.drills = new Drills(folder, bucket, history, cluster.partitions(), ledger, trace);
     }
 
     /** @param timeout the time in which the cluster must serve all records, at the start and after the faults */
-    static Result run(History history, Path folder, Duration timeout) throws IOException {
-        var run = new HistoryRun(history, folder);
-        try (Machines machines = run.machines) {
-            run.start(machines.ids());
-            run.requireService(timeout);
-            if (history.setup().tiered()) {
-                run.operator.enableTiering();
-            }
+    static Trace run(History history, Path folder, Duration timeout) throws IOException {
+        try (var run = new HistoryRun(history, folder)) {
+            run.begin(timeout);
             for (Step step : history.steps()) {
-                run.note(step.toString());
+                run.trace.note(step.toString());
                 run.perform(step);
                 run.check();
             }
             run.endFaults(timeout);
+            run.backups.restoreAll();
+            return run.trace;
         }
-        return new Result(history, run.findings, run.misses, run.trace);
     }
 
-    private void note(String text) {
-        trace.add(String.format(Locale.ROOT, "%5.1f s  %s", (System.nanoTime() - startNanos) / 1e9, text));
-    }
-
-    private void detail(String text) {
-        note("    " + text);
-    }
-
-    private void detailOnce(String text) {
-        detailUnless(trace.stream().anyMatch(line -> line.endsWith(text)), text);
-    }
-
-    private void found(Finding finding, String text) {
-        if (findings.add(finding)) {
-            note("!!! " + finding + ": " + text);
+    private void begin(Duration timeout) throws IOException {
+        start(machines.ids());
+        requireService(timeout);
+        if (history.has(Step.Backup.class)) {
+            // Until a node is ready, the metadata has the client address that it had in the new cluster.
+            machines.await(timeout, operator::isSettled);
         }
+        if (history.setup().tiered()) {
+            operator.enableTiering();
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (drills;
+                backups;
+                spare) {
+            machines.close();
+        }
+        FileTree.delete(folder);
     }
 
     private void ended(int nodeId, String reason) {
         String text = "node " + nodeId + " " + reason;
-        detailOnce(text);
+        trace.detailOnce(text);
         // Each file reports its failed writeback once, so another restart helps.
         if (!reason.contains(Volume.WRITEBACK_ERROR)) {
             failures.merge(nodeId, 1, Integer::sum);
         }
-        if (isIntact(nodeId) && !withDiskFaults.contains(nodeId)) {
-            found(Finding.INTACT_NODE_STOPPED, text);
+        if (isIntact(nodeId) && !withDiskFaults.contains(nodeId) && !unmounted) {
+            trace.found(Finding.INTACT_NODE_STOPPED, text);
         }
     }
 
@@ -165,14 +176,20 @@ final class HistoryRun {
                         && clients.send(write.partition(), write.valueBytes()).getAsBoolean()) {
                     acknowledged++;
                 }
-                detailUnless(acknowledged == write.batches(), acknowledged + " acknowledged");
+                trace.detailUnless(acknowledged == write.batches(), acknowledged + " acknowledged");
             }
             case Step.Transact transact ->
-                detailUnless(
+                trace.detailUnless(
                         clients.awaitLeader(transact.partition())
                                 && clients.transact(transact.partition(), transact.commit()),
                         "not ended");
-            case Step.Compact _ -> detail(operator.compact());
+            case Step.Trim trim -> {
+                String outcome = operator.trimOldest(trim.partition(), trim.records());
+                if (!outcome.equals(Operator.DONE)) {
+                    trace.missed(step, outcome);
+                }
+            }
+            case Step.Compact _ -> trace.detail(operator.compact());
             case Step.Read _ -> clients.readAll();
             case Step.Pause pause -> machines.pass(Duration.ofMillis(pause.millis()));
             case Step.Stop stop -> stop(stop);
@@ -183,7 +200,7 @@ final class HistoryRun {
                     machines.volume(nodeId).dropCache();
                 }
             }
-            case Step.SetBucket bucket -> machines.setBucket(bucket.available());
+            case Step.SetBucket set -> bucket.setAvailable(set.available());
             case Step.SetNetwork network -> machines.network().set(network.flaky(), network.isolated());
             case Step.DamageRecords damage ->
                 damage(
@@ -205,18 +222,17 @@ final class HistoryRun {
             }
             case Step.Restore restore -> restore(restore.nodes());
             case Step.Clone clone -> runClones(clone);
+            case Step.Drill drill -> drills.run(drill, machines, snapshots);
+            case Step.StartWithoutVolumes start -> startWithoutVolumes(start);
+            case Step.Backup backup -> backups.make(backup);
+            case Step.RestoreBackups _ -> backups.restoreAll();
+            case Step.RestoreTiered _ -> new TieredRestores(machines, bucket, clients, ledger, spare, trace).run(step);
             case Step.Wipe wipe -> damage(wipe.nodes(), Step.Moment.KILLED, this::wipe);
-            case Step.Move move -> detail(operator.move(move.partition(), move.nodes()));
+            case Step.Move move -> trace.detail(operator.move(move.partition(), move.nodes()));
             case Step.SetReplicationFactor change ->
-                detail(operator.setReplicationFactor(change.partition(), change.factor()));
-            case Step.Drain drain -> detail(operator.drain(drain.node()));
+                trace.detail(operator.setReplicationFactor(change.partition(), change.factor()));
+            case Step.Drain drain -> trace.detail(operator.drain(drain.node()));
             case Step.Recover _ -> recover(true);
-        }
-    }
-
-    private void detailUnless(boolean expected, String text) {
-        if (!expected) {
-            detail(text);
         }
     }
 
@@ -238,7 +254,7 @@ final class HistoryRun {
         if (stop.restart()) {
             start(stop.nodes());
         }
-        detailUnless(inFlight.getAsBoolean(), "the write in flight is not acknowledged");
+        trace.detailUnless(inFlight.getAsBoolean(), "the write in flight is not acknowledged");
     }
 
     private void failDisks(Step.FailDisks fail) throws IOException {
@@ -253,9 +269,9 @@ final class HistoryRun {
             machines.volume(nodeId).set(Volume.Fault.NONE);
         }
         if (hitsOn(fail.nodes()) == hits) {
-            missed(fail, "no write has failed");
+            trace.missed(fail, "no write has failed");
         }
-        detailUnless(inFlight.getAsBoolean(), "the write in flight is not acknowledged");
+        trace.detailUnless(inFlight.getAsBoolean(), "the write in flight is not acknowledged");
     }
 
     private interface Fault {
@@ -267,18 +283,13 @@ final class HistoryRun {
             int hits = hitsOn(Set.of(nodeId));
             fault.strike(nodeId);
             if (hitsOn(Set.of(nodeId)) == hits) {
-                missed(step, "no file of node " + nodeId + " has changed");
+                trace.missed(step, "no file of node " + nodeId + " has changed");
             }
         };
     }
 
     private int hitsOn(Set<Integer> nodes) {
         return nodes.stream().map(machines::volume).mapToInt(Volume::hits).sum();
-    }
-
-    private void missed(Step step, String reason) {
-        misses.add(step);
-        detail("the fault has hit nothing: " + reason);
     }
 
     private void damage(Set<Integer> nodes, Step.Moment moment, Fault fault) throws IOException {
@@ -300,15 +311,15 @@ final class HistoryRun {
             for (int nodeId : nodes) {
                 fault.strike(nodeId);
             }
-            List<Ledger.Entry> destroyed = ledger.destroyed(before, new Copies(machines));
-            detailUnless(destroyed.isEmpty(), "destroys the last copy of " + abbreviate(destroyed));
+            Copies after = copies();
+            metadataLost = after.withMetadata().isEmpty();
+            if (after.withMetadata().stream()
+                    .allMatch(nodeId -> nodeId > history.setup().founders())) {
+                ledger.mayBeFoundedAgain();
+            }
+            List<Ledger.Entry> destroyed = ledger.destroyed(before, after);
+            trace.detailUnless(destroyed.isEmpty(), "destroys the last copy of " + Ledger.abbreviate(destroyed));
         }
-    }
-
-    private static String abbreviate(List<Ledger.Entry> entries) {
-        return entries.size() <= 6
-                ? entries.toString()
-                : entries.subList(0, 6) + " and " + (entries.size() - 6) + " more";
     }
 
     private void damageRecord(int nodeId, Step.DamageRecords damage) throws IOException {
@@ -327,7 +338,7 @@ final class HistoryRun {
                             picked.getKey(),
                             damage.moment() == Step.Moment.BEHIND_CACHE,
                             content -> flip(content, picked.getValue().position() + at));
-            detail("node " + nodeId + ": byte " + at + " of the batch that ends before offset "
+            trace.detail("node " + nodeId + ": byte " + at + " of the batch that ends before offset "
                     + picked.getValue().nextOffset());
         }
     }
@@ -361,10 +372,7 @@ final class HistoryRun {
     private void damageFile(int nodeId, Path file, int size, Step.Harm harm, Step.Moment moment) throws IOException {
         Volume volume = machines.volume(nodeId);
         int at = random.nextInt(Math.max(1, size));
-        detail("node " + nodeId + ": " + file + ", at byte " + at + " of " + size);
-        if (file.startsWith("metadata") && !file.endsWith("durable.mark")) {
-            withoutMetadata.add(nodeId);
-        }
+        trace.detail("node " + nodeId + ": " + file + ", at byte " + at + " of " + size);
         boolean cached = moment == Step.Moment.BEHIND_CACHE;
         try {
             switch (harm) {
@@ -379,18 +387,56 @@ final class HistoryRun {
                 case DELETE -> volume.lose(file);
             }
         } catch (NoSuchFileException e) {
-            detail("the node has just removed that file");
+            trace.detail("the node has just removed that file");
         }
     }
 
     private void wipe(int nodeId) throws IOException {
         machines.replaceVolume(nodeId, Map.of());
-        withoutMetadata.add(nodeId);
+        wiped.add(nodeId);
         clients.avoided().remove(nodeId);
         forgetRecovery(nodeId);
-        if (hasLostMetadata()) {
-            ledger.mayBeFoundedAgain();
+    }
+
+    private void startWithoutVolumes(Step.StartWithoutVolumes step) throws IOException {
+        for (int nodeId : machines.ids()) {
+            machines.stop(nodeId, true);
         }
+        Set<Integer> withMetadata = checkCopies().withMetadata();
+        Map<Integer, Volume> volumes = new HashMap<>();
+        for (int nodeId : machines.ids()) {
+            volumes.put(nodeId, machines.volume(nodeId));
+            machines.replaceVolume(nodeId, Map.of());
+        }
+        unmounted = true;
+        ledger.mayBeFoundedAgain();
+        start(machines.ids());
+        if (!machines.await(Foundings.MEETING_TIMEOUT, foundings::writeToStrangers)) {
+            trace.missed(step, "the empty nodes have founded no cluster");
+        }
+        Set<Integer> watched = new TreeSet<>();
+        for (int nodeId : step.order()) {
+            trace.detail("the volume of node " + nodeId + " returns");
+            machines.stop(nodeId, true);
+            machines.mount(nodeId, Objects.requireNonNull(volumes.remove(nodeId)));
+            machines.start(nodeId);
+            if (withMetadata.contains(nodeId) && !harmed.contains(nodeId)) {
+                watched.add(nodeId);
+            }
+            if (!volumes.isEmpty()) {
+                machines.pass(ENCOUNTER);
+                foundings.check();
+                Set<Integer> left = copies().withMetadata();
+                // A voter that is being drained gives up its metadata, once another node has taken its place.
+                if (!left.containsAll(watched) && !history.has(Step.Drain.class)) {
+                    trace.found(
+                            Finding.METADATA_REMOVED,
+                            "of the volumes " + watched + ", only " + left + " still have it");
+                }
+            }
+        }
+        machines.pass(Duration.ZERO);
+        unmounted = false;
     }
 
     private void restore(Set<Integer> nodes) throws IOException {
@@ -412,9 +458,7 @@ final class HistoryRun {
 
     /** No node can tell that a copy is older by less than two seconds, so two such replicas may outvote a third. */
     private void mayHaveForgotten() throws IOException {
-        ledger.mayForget(
-                new Copies(machines),
-                holders -> holders.size() > history.setup().founders() / 2);
+        ledger.mayForget(copies(), holders -> holders.size() > history.setup().voters() / 2);
         ledger.mayTruncateLastBatches();
     }
 
@@ -422,16 +466,16 @@ final class HistoryRun {
         if (!machines.running().keySet().containsAll(machines.ids())
                 || !machines.network().isSound()
                 || !machines.await(harmed.isEmpty() ? MAX_INTACT_SETTLING : MAX_SETTLING, operator::isSettled)) {
-            missed(step, "while the original is away, a clone is its legitimate successor");
+            trace.missed(step, "while the original is away, a clone is its legitimate successor");
             return;
         }
         List<NodeProcess> clones = new ArrayList<>();
         for (int nodeId : step.nodes()) {
             clones.add(machines.startClone(nodeId, machines.volume(nodeId).read(Volume.View.DURABLE)));
         }
-        machines.pass(DRILL);
+        machines.pass(ENCOUNTER);
         for (NodeProcess clone : clones) {
-            clone.failure().ifPresent(reason -> detail("a clone " + reason));
+            clone.failure().ifPresent(reason -> trace.detail("a clone " + reason));
             clone.kill();
         }
     }
@@ -440,17 +484,17 @@ final class HistoryRun {
     private void recover(boolean byMistake) throws IOException {
         Optional<RecoverResponse> response = operator.planRecovery();
         if (response.isEmpty() || response.get().hasError()) {
-            detailOnce("cluster recover: "
+            trace.detailOnce("cluster recover: "
                     + response.map(refused -> refused.getError().getMessage()).orElse("no response"));
             return;
         }
         RecoverResponse plan = response.get();
         if (byMistake) {
-            ledger.mayForget(new Copies(machines), holders -> !Collections.disjoint(holders, plan.getSurvivorsList()));
+            ledger.mayForget(copies(), holders -> !Collections.disjoint(holders, plan.getSurvivorsList()));
         } else if (machines.running().size() < machines.ids().size()) {
             return;
         } else {
-            var copies = new Copies(machines);
+            var copies = copies();
             ledger.mayAbortUnmarked(copies);
             plan.getPartitionsList().stream()
                     .filter(kept -> plan.getAbandonedList().stream()
@@ -459,6 +503,7 @@ final class HistoryRun {
         }
         ledger.recovered();
         harmed.addAll(plan.getLostNodesList());
+        foundings.giveUp(plan.getLostNodesList());
         if (byMistake) {
             clients.avoided().addAll(plan.getLostNodesList());
             survivors.clear();
@@ -472,16 +517,19 @@ final class HistoryRun {
         } else {
             perhapsLost.addAll(plan.getLostNodesList());
         }
-        detail("cluster recover: " + outcome);
+        trace.detail("cluster recover: " + outcome);
     }
 
     private void check() throws IOException {
         machines.pass(Duration.ZERO);
         checkCopies();
         checkRaftLogs();
+        if (!wiped.isEmpty()) {
+            foundings.check();
+        }
         clients.statuses().forEach((nodeId, status) -> {
             if (isIntact(nodeId) && status.getQuarantinedCount() > 0) {
-                found(
+                trace.found(
                         Finding.INTACT_REPLICA_QUARANTINED,
                         "node " + nodeId + ": " + status.getQuarantined(0).getReason());
             }
@@ -506,29 +554,39 @@ final class HistoryRun {
         }
     }
 
+    private Copies copies() throws IOException {
+        return new Copies(machines, bucket);
+    }
+
     private Copies checkCopies() throws IOException {
-        var copies = new Copies(machines);
-        if (!ledger.withoutCopy(copies).isEmpty()) {
+        var copies = copies();
+        if (!ledger.withoutCopy(copies).isEmpty() || (copies.withMetadata().isEmpty() && !metadataLost)) {
             // A directory that is moved without the Disk can escape one scan.
-            copies = new Copies(machines);
+            copies = copies();
             List<Ledger.Entry> lost = ledger.withoutCopy(copies);
             if (!lost.isEmpty()) {
-                found(Finding.LAST_COPY_REMOVED, abbreviate(lost));
+                trace.found(Finding.LAST_COPY_REMOVED, Ledger.abbreviate(lost));
                 ledger.writeOff(lost);
             }
+            if (copies.withMetadata().isEmpty() && !metadataLost) {
+                trace.found(Finding.METADATA_REMOVED, "no volume has it");
+            }
         }
+        // A node that runs writes its metadata again, after a fault has destroyed the last snapshot.
+        metadataLost = copies.withMetadata().isEmpty();
         return copies;
     }
 
     private void endFaults(Duration timeout) throws IOException {
-        note("the faults end");
+        trace.note("the faults end");
         machines.network().set(false, Set.of());
-        machines.setBucket(true);
+        bucket.setAvailable(true);
         failures.clear();
         start(machines.ids());
         clients.readAll();
-        if (requireService(hasLostMetadata() ? MAX_SETTLING : timeout)) {
+        if (requireService(metadataLost ? MAX_SETTLING : timeout)) {
             machines.pass(harmed.isEmpty() ? Duration.ZERO : MIN_SETTLING);
+            machines.await(Foundings.MEETING_TIMEOUT, () -> wiped.stream().allMatch(foundings::hasDecided));
             machines.await(MAX_SETTLING, () -> {
                 followHints();
                 return operator.isSettled();
@@ -538,7 +596,7 @@ final class HistoryRun {
         }
         check();
         if (history.setup().tiered()) {
-            note(ledger.onlyInBucket(new Copies(machines)) + " records are in the bucket and in no replica");
+            trace.note(ledger.onlyInBucket(copies()) + " records are in the bucket and in no replica");
         }
     }
 
@@ -566,22 +624,22 @@ final class HistoryRun {
             }
             return unread.isEmpty();
         });
-        if (!served && hasLostMetadata()) {
-            note("known gap: all voters have lost their metadata, so only a backup helps");
+        if (!served && metadataLost) {
+            trace.note("no volume has the metadata, so only a backup helps");
         } else if (!served) {
-            operator.problems().forEach(this::detail);
-            unread.keySet().forEach(partition -> operator.describe(partition).forEach(this::detail));
+            operator.problems().forEach(trace::detail);
+            unread.keySet().forEach(partition -> operator.describe(partition).forEach(trace::detail));
             Copies copies = checkCopies();
             unread.forEach((partition, missing) -> {
                 List<Ledger.Entry> owed = ledger.owed();
                 owed.retainAll(missing);
                 if (owed.isEmpty()) {
-                    found(Finding.UNWRITABLE, History.topicOf(partition));
+                    trace.found(Finding.UNWRITABLE, History.topicOf(partition));
                 } else {
-                    found(
+                    trace.found(
                             Finding.UNREADABLE,
-                            abbreviate(owed) + "; the first is in "
-                                    + copies.of(owed.get(0).offset, owed.get(0).value).stream()
+                            Ledger.abbreviate(owed) + "; the first is in "
+                                    + copies.of(owed.get(0)).stream()
                                             .map(String::valueOf)
                                             .distinct()
                                             .sorted()
@@ -592,29 +650,37 @@ final class HistoryRun {
         return served;
     }
 
-    private boolean hasLostMetadata() {
-        return IntStream.rangeClosed(1, history.setup().founders()).allMatch(withoutMetadata::contains);
+    private void giveEmptyVolumes(Set<Integer> nodes) throws IOException {
+        trace.note("the operator gives the nodes " + nodes + " empty volumes");
+        failures.keySet().removeAll(nodes);
+        // An operator who has declared a node lost has given up what only it has.
+        boolean lostBefore = metadataLost || clients.avoided().containsAll(nodes);
+        List<Ledger.Entry> owed = ledger.owed();
+        damage(nodes, Step.Moment.KILLED, this::wipe);
+        owed.removeAll(ledger.owed());
+        if (!lostBefore && (!owed.isEmpty() || metadataLost)) {
+            trace.found(
+                    Finding.UNREADABLE,
+                    (metadataLost ? "the metadata" : Ledger.abbreviate(owed))
+                            + ", which only nodes had that cannot be used");
+        }
     }
 
     private void followHints() throws IOException {
         for (int nodeId : machines.ids()) {
             if (failures.getOrDefault(nodeId, 0) >= MAX_FAILURES) {
-                note("the operator gives node " + nodeId + " an empty volume");
-                failures.remove(nodeId);
-                // An operator who has declared a node lost has given up what only it has.
-                boolean lostBefore = hasLostMetadata() || clients.avoided().contains(nodeId);
-                List<Ledger.Entry> owed = ledger.owed();
-                damage(Set.of(nodeId), Step.Moment.KILLED, this::wipe);
-                owed.removeAll(ledger.owed());
-                if (!owed.isEmpty() && !lostBefore) {
-                    found(Finding.UNREADABLE, abbreviate(owed) + ", which only a node that cannot start had");
-                }
+                giveEmptyVolumes(Set.of(nodeId));
             }
         }
         if (System.nanoTime() - lastHintNanos >= HINT_INTERVAL.toNanos()) {
             check();
             clients.trustLeadersAmong(perhapsLost);
-            operator.skipLostRecords().forEach(this::detailOnce);
+            operator.skipLostRecords().forEach(trace::detailOnce);
+            operator.trimLostObjects().forEach(trace::detailOnce);
+            Set<Integer> unwanted = metadataLost ? Set.of() : foundings.unwanted();
+            if (!unwanted.isEmpty()) {
+                giveEmptyVolumes(unwanted);
+            }
             if (operator.problems().stream().anyMatch(problem -> problem.contains("raftlog cluster recover"))) {
                 recover(false);
             }

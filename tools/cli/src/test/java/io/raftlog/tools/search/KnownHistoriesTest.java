@@ -81,7 +81,7 @@ class KnownHistoriesTest {
     /** Only the manifest in the bucket says that the log begins before its first local segment. */
     private static final History TIERED_WITHOUT_ANY_CHECKPOINT = new History(
             -20,
-            new History.Setup(3, DAILY, 300, true),
+            new History.Setup(3, DAILY, 300).withTiering(),
             new Step.Write(1, 4, 3_000),
             new Step.Transact(1, false),
             new Step.Pause(2_500),

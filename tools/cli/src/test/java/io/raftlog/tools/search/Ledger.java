@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -16,7 +17,7 @@ import java.util.stream.Stream;
 
 /**
  * The oracle: every record that a client has sent, and what the cluster owes for it. A committed record must be kept and served.
- * Only compaction, {@link #destroyed} and {@link #mayForget} release the cluster from that.
+ * Only compaction, {@link #mayTrim}, {@link #destroyed} and {@link #mayForget} release the cluster from that.
  *
  * <p>Confined to one thread.
  */
@@ -47,6 +48,9 @@ final class Ledger {
         /** The leader epochs that damage has given to its copies. The CRC does not cover them. */
         private final Set<Integer> falseEpochs = new HashSet<>();
 
+        /** The highest offset to which its partition was to be trimmed since it was sent. */
+        private long trimmedTo;
+
         private boolean mustKeep = true;
         private boolean mustServe = true;
 
@@ -57,6 +61,15 @@ final class Ledger {
             byte[] bytes = new byte[valueBytes];
             new Random(id).nextBytes(bytes);
             this.value = ByteBuffer.wrap(bytes).putInt(0, id);
+        }
+
+        /** @param values by offset */
+        boolean isIn(Map<Long, ByteBuffer> values) {
+            return value.equals(values.get(offset));
+        }
+
+        private boolean mayBeTrimmed() {
+            return offset < trimmedTo;
         }
 
         @Override
@@ -77,6 +90,12 @@ final class Ledger {
 
     Ledger(BiConsumer<Finding, String> findings) {
         this.findings = findings;
+    }
+
+    static String abbreviate(List<Entry> entries) {
+        return entries.size() <= 6
+                ? entries.toString()
+                : entries.subList(0, 6) + " and " + (entries.size() - 6) + " more";
     }
 
     /** Adds a record that is about to be sent. */
@@ -101,9 +120,20 @@ final class Ledger {
     /** The records that must be kept, but have no durable copy. */
     List<Entry> withoutCopy(Copies copies) {
         return committed()
-                .filter(entry -> entry.mustKeep)
-                .filter(entry -> copies.of(entry.offset, entry.value).stream().noneMatch(Copies.Copy::durable))
+                .filter(entry -> entry.mustKeep && !entry.mayBeTrimmed())
+                .filter(entry -> copies.of(entry).stream().noneMatch(Copies.Copy::durable))
                 .toList();
+    }
+
+    /** Releases the cluster from the records before an offset. A rollback may bring them back, but need not. */
+    void mayTrim(int partition, long beforeOffset) {
+        entries.stream()
+                .filter(entry -> entry.partition == partition)
+                .forEach(entry -> entry.trimmedTo = Math.max(entry.trimmedTo, beforeOffset));
+    }
+
+    boolean wasTrimmed(int partition) {
+        return entries.stream().anyMatch(entry -> entry.partition == partition && entry.trimmedTo > 0);
     }
 
     /** Releases the cluster from records that are reported as lost, so that they cause no further finding. */
@@ -125,7 +155,7 @@ final class Ledger {
                     Set<Copies.Copy> left = intact(entry, before, after);
                     // The copies of a record with an unknown offset are unknown too.
                     return entry.offset < 0
-                            || (!left.containsAll(before.of(entry.offset, entry.value))
+                            || (!left.containsAll(before.of(entry))
                                     && left.stream().noneMatch(copy -> isUsable(copy, left)));
                 })
                 .toList();
@@ -139,10 +169,8 @@ final class Ledger {
 
     /** No node can tell a batch with a damaged epoch from one that a later leader has overwritten, so it is no intact copy. */
     private static Set<Copies.Copy> intact(Entry entry, Copies before, Copies after) {
-        Set<Copies.Copy> left = new HashSet<>(after.of(entry.offset, entry.value));
-        Set<Integer> known = before.of(entry.offset, entry.value).stream()
-                .map(Copies.Copy::epoch)
-                .collect(Collectors.toSet());
+        Set<Copies.Copy> left = new HashSet<>(after.of(entry));
+        Set<Integer> known = before.of(entry).stream().map(Copies.Copy::epoch).collect(Collectors.toSet());
         left.stream()
                 .map(Copies.Copy::epoch)
                 .filter(epoch -> !known.isEmpty() && !known.contains(epoch))
@@ -152,7 +180,7 @@ final class Ledger {
     }
 
     private static boolean isInBucket(Entry entry, Copies copies) {
-        return copies.of(entry.offset, entry.value).stream().anyMatch(Copies.Copy::isInBucket);
+        return copies.of(entry).stream().anyMatch(Copies.Copy::isInBucket);
     }
 
     /** The nodes whose replicas have a record. If it is in the bucket, a replica with a later record has it too. */
@@ -161,7 +189,7 @@ final class Ledger {
         return entries.stream()
                 .filter(other ->
                         other == entry || (isRemote && other.partition == entry.partition && other.id > entry.id))
-                .flatMap(other -> copies.of(other.offset, other.value).stream()
+                .flatMap(other -> copies.of(other).stream()
                         .filter(copy -> !other.falseEpochs.contains(copy.epoch()) || !isRemote))
                 .filter(Copies.Copy::isInReplica)
                 .map(Copies.Copy::nodeId)
@@ -207,7 +235,7 @@ final class Ledger {
     void mayAbandonFork(Copies copies, String topic, int winner) {
         for (Entry entry : forked ? entries : List.<Entry>of()) {
             entry.mustServe &= !History.topicOf(entry.partition).equals(topic)
-                    || copies.of(entry.offset, entry.value).stream().anyMatch(copy -> copy.nodeId() == winner);
+                    || copies.of(entry).stream().anyMatch(copy -> copy.nodeId() == winner);
         }
     }
 
@@ -221,8 +249,8 @@ final class Ledger {
 
     long onlyInBucket(Copies copies) {
         return committed()
-                .filter(entry -> isInBucket(entry, copies)
-                        && copies.of(entry.offset, entry.value).stream().noneMatch(Copies.Copy::isInReplica))
+                .filter(entry ->
+                        isInBucket(entry, copies) && copies.of(entry).stream().noneMatch(Copies.Copy::isInReplica))
                 .count();
     }
 
@@ -231,41 +259,67 @@ final class Ledger {
         return forked;
     }
 
-    /** Checks what a node has served from the start of a partition, under {@code read_committed}. */
-    void read(int nodeId, int partition, Map<Long, ByteBuffer> values, long nextOffset) {
+    /** Checks what a node has served. */
+    void read(int nodeId, int partition, Fetched fetched) {
         String source = "node " + nodeId + " has served " + History.topicOf(partition);
-        values.forEach((offset, value) -> {
-            int id = value.getInt(0);
-            Entry entry = id >= 0 && id < entries.size() ? entries.get(id) : null;
-            if (entry == null || entry.partition != partition || !entry.value.equals(value)) {
-                findings.accept(Finding.WRONG_BYTES, source + "@" + offset + ", which nobody has written");
-            } else if (entry.state == State.UNCOMMITTED) {
-                findings.accept(Finding.ABORTED_VALUE_READ, source + "@" + offset);
-            } else if (entry.offset >= 0 && entry.offset != offset) {
-                findings.accept(Finding.LOGS_DIFFER, source + "@" + offset + " with the value of " + entry);
-            } else {
-                entry.offset = offset;
-                entry.state = State.COMMITTED;
-            }
-        });
-        List<Entry> passed = missing(partition, values).stream()
-                .filter(entry -> entry.offset < nextOffset)
+        if (fetched.outcome() == Fetched.Outcome.DAMAGED) {
+            findings.accept(Finding.WRONG_BYTES, source + "@" + fetched.nextOffset() + " in a damaged batch");
+        }
+        fetched.values()
+                .forEach((offset, value) -> identify(source, partition, offset, value)
+                        .ifPresent(entry -> {
+                            entry.offset = offset;
+                            entry.state = State.COMMITTED;
+                        }));
+        List<Entry> passed = missing(partition, fetched.values()).stream()
+                .filter(entry -> entry.offset >= fetched.startOffset() && entry.offset < fetched.nextOffset())
                 .toList();
         if (!forked && !passed.isEmpty()) {
-            findings.accept(Finding.LOGS_DIFFER, source + " up to " + nextOffset + " without " + passed);
+            findings.accept(Finding.LOGS_DIFFER, source + " up to " + fetched.nextOffset() + " without " + passed);
         }
+    }
+
+    /** Checks the values of a restored partition, by offset. */
+    void restored(int partition, Map<Long, ByteBuffer> values) {
+        values.forEach((offset, value) ->
+                identify("a restore has returned " + History.topicOf(partition), partition, offset, value));
+    }
+
+    /** Returns the record that a reader has got. Empty after a finding. */
+    private Optional<Entry> identify(String source, int partition, long offset, ByteBuffer value) {
+        int id = value.getInt(0);
+        Entry entry = id >= 0 && id < entries.size() ? entries.get(id) : null;
+        if (entry == null || entry.partition != partition || !entry.value.equals(value)) {
+            findings.accept(Finding.WRONG_BYTES, source + "@" + offset + ", which nobody has written");
+        } else if (entry.state == State.UNCOMMITTED) {
+            findings.accept(Finding.ABORTED_VALUE_READ, source + "@" + offset);
+        } else if (entry.offset >= 0 && entry.offset != offset) {
+            findings.accept(Finding.LOGS_DIFFER, source + "@" + offset + " with the value of " + entry);
+        } else {
+            return Optional.of(entry);
+        }
+        return Optional.empty();
+    }
+
+    /** The records of a partition that are among these values, whether owed or not, unless compaction may remove them. */
+    List<Entry> among(int partition, Map<Long, ByteBuffer> values) {
+        return committed()
+                .filter(entry -> entry.partition == partition && entry.isIn(values))
+                .toList();
     }
 
     /** Returns a new list of the records that must be served. */
     List<Entry> owed() {
-        return committed().filter(entry -> entry.mustServe).collect(Collectors.toCollection(ArrayList::new));
+        return committed()
+                .filter(entry -> entry.mustServe && !entry.mayBeTrimmed())
+                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     /** The records of a partition that must be served, and are not among these. */
     List<Entry> missing(int partition, Map<Long, ByteBuffer> values) {
         return owed().stream()
                 .filter(entry -> entry.partition == partition)
-                .filter(entry -> !entry.value.equals(values.get(entry.offset)))
+                .filter(entry -> !entry.isIn(values))
                 .toList();
     }
 

@@ -3,7 +3,6 @@ package io.raftlog.tools.search;
 import io.raftlog.common.FileTree;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,7 +14,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.IntStream;
 
 /**
  * The machines of a cluster, each with a volume and a supervisor that restarts its node.
@@ -31,11 +29,17 @@ final class Machines implements Closeable {
 
     /** Learns of nodes that have halted or were refused. */
     interface Listener {
+        /** For machines without faults. */
+        Listener FAILING = (nodeId, reason) -> {
+            throw new AssertionError("node " + nodeId + " " + reason);
+        };
+
         void ended(int nodeId, String reason);
     }
 
     private final Path folder;
     private final History.Setup setup;
+    private final Map<String, String> bucket;
     private final Listener listener;
     private final Network network;
     private final Object diskLock = new Object();
@@ -46,30 +50,25 @@ final class Machines implements Closeable {
     /** When the supervisor starts each node that has ended by itself, as {@link System#nanoTime}. */
     private final Map<Integer, Long> restarts = new TreeMap<>();
 
-    Machines(Path folder, History.Setup setup, long seed, Listener listener) throws IOException {
+    /** @param bucket the settings that name the nodes' bucket */
+    Machines(Path folder, History.Setup setup, long seed, Map<String, String> bucket, Listener listener)
+            throws IOException {
         this.folder = folder;
         this.setup = setup;
+        this.bucket = bucket;
         this.listener = listener;
-        this.network = new Network(seed);
-        Files.createDirectories(bucket(true));
+        this.network = new Network(setup.nodes(), seed);
         for (int nodeId : ids()) {
             replaceVolume(nodeId, Map.of());
         }
     }
 
     List<Integer> ids() {
-        return IntStream.rangeClosed(1, setup.nodes()).boxed().toList();
+        return setup.ids();
     }
 
-    /** The directory of the bucket. While it is not available, the nodes do not find it. */
-    Path bucket(boolean available) {
-        return folder.resolve(available ? "bucket" : "bucket.away");
-    }
-
-    void setBucket(boolean available) throws IOException {
-        if (Files.exists(bucket(!available))) {
-            Files.move(bucket(!available), bucket(available));
-        }
+    Path folder() {
+        return folder;
     }
 
     Network network() {
@@ -87,7 +86,12 @@ final class Machines implements Closeable {
 
     /** Gives a stopped node a new volume with these files. */
     void replaceVolume(int nodeId, Map<Path, byte[]> files) throws IOException {
-        volumes.put(nodeId, newVolume(files));
+        mount(nodeId, newVolume(files));
+    }
+
+    /** Gives a stopped node a volume that it has had before. */
+    void mount(int nodeId, Volume volume) {
+        volumes.put(nodeId, volume);
     }
 
     private Volume newVolume(Map<Path, byte[]> files) throws IOException {
@@ -119,9 +123,8 @@ final class Machines implements Closeable {
 
     private NodeProcess launch(int nodeId, Volume volume, boolean clone) throws IOException {
         Map<String, String> settings = setup.settings(nodeId);
-        settings.put("remote.url", "file://" + bucket(true));
-        settings.put("remote.delete.delay.ms", "2000");
-        var process = new NodeProcess(settings, volume, network.attach(nodeId, setup.nodes(), clone));
+        settings.putAll(bucket);
+        var process = new NodeProcess(settings, volume, network.attach(nodeId, clone));
         allProcesses.add(process);
         return process;
     }
@@ -185,6 +188,7 @@ final class Machines implements Closeable {
         for (NodeProcess process : allProcesses) {
             process.released().completeOnTimeout(null, 30, TimeUnit.SECONDS).join();
         }
+        network.close();
         for (Volume volume : allVolumes) {
             volume.close();
         }

@@ -8,33 +8,48 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Relays all connections between the nodes of a cluster. It can delay and break them at random, and isolate nodes. The seed decides
+ * Relays all connections between the nodes of a cluster, and those of commands. It can delay and break them at random, and isolate nodes. The seed decides
  * the faults of each connection, but threads decide the order of the connections.
  *
  * <p>Thread-safe.
  */
-final class Network {
+final class Network implements AutoCloseable {
     private static final int MAX_DELAY_MS = 30;
     private static final int READS_PER_BREAK = 60;
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+    private final int nodes;
     private final Random seeds;
+    private final Interface commands = new Interface(0, false);
+    private final Map<Integer, String> clientAddresses = new HashMap<>();
     private final Map<Integer, Interface> listening = new ConcurrentHashMap<>();
     private volatile Set<Integer> isolated = Set.of();
     private volatile boolean flaky;
 
-    Network(long seed) {
+    Network(int nodes, long seed) throws IOException {
+        this.nodes = nodes;
         this.seeds = new Random(seed);
+        for (int nodeId = 1; nodeId <= nodes; nodeId++) {
+            clientAddresses.put(nodeId, commands.relay(nodeId, target -> target.clientPort));
+        }
+    }
+
+    /** The advertised client address of a node. It outlasts the node's processes, so that no command reaches another cluster there. */
+    String clientAddress(int nodeId) {
+        return Objects.requireNonNull(clientAddresses.get(nodeId));
     }
 
     /** The advertised Raft address of a node. Nothing listens there, because each node has a route for it. */
@@ -53,10 +68,10 @@ final class Network {
     }
 
     /** Connects a process. A clone reaches the others, but their connections lead to the original. */
-    Interface attach(int nodeId, int nodes, boolean clone) throws IOException {
-        var attached = new Interface(nodeId);
+    Interface attach(int nodeId, boolean clone) throws IOException {
+        var attached = new Interface(nodeId, clone);
         for (int target = 1; target <= nodes; target++) {
-            attached.route(target);
+            attached.routes.add(addressOf(target) + "=" + attached.relay(target, process -> process.raftPort));
         }
         if (!clone) {
             listening.put(nodeId, attached);
@@ -64,49 +79,70 @@ final class Network {
         return attached;
     }
 
+    @Override
+    public void close() {
+        commands.close();
+    }
+
     /** The sockets of one process. */
     final class Interface implements AutoCloseable {
         private final int nodeId;
+        private final boolean clone;
         private final int raftPort = TestPorts.next();
+        private final int clientPort = TestPorts.next();
         private final List<String> routes = new ArrayList<>();
         private final Set<Closeable> sockets = ConcurrentHashMap.newKeySet();
         private volatile boolean closed;
 
-        private Interface(int nodeId) {
+        private Interface(int nodeId, boolean clone) {
             this.nodeId = nodeId;
+            this.clone = clone;
+        }
+
+        int clientPort() {
+            return clientPort;
         }
 
         Map<String, String> settings() {
             return Map.of(
-                    "raft.listen", "127.0.0.1:" + raftPort,
-                    "raft.advertised", addressOf(nodeId),
-                    "peer.routes", String.join(",", routes));
+                    "listen",
+                    "127.0.0.1:" + clientPort,
+                    "advertised",
+                    clone ? "127.0.0.1:" + clientPort : clientAddress(nodeId),
+                    "raft.listen",
+                    "127.0.0.1:" + raftPort,
+                    "raft.advertised",
+                    addressOf(nodeId),
+                    "peer.routes",
+                    String.join(",", routes));
         }
 
-        private void route(int target) throws IOException {
+        /** Returns an address that leads to a port of whichever process is that node. */
+        private String relay(int target, ToIntFunction<Interface> port) throws IOException {
             var listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
             sockets.add(listener);
-            routes.add(addressOf(target) + "=127.0.0.1:" + listener.getLocalPort());
             DaemonThreads.start("relay", () -> {
                 // The port stays bound until the node has stopped, so that it cannot reach another cluster there.
                 while (!listener.isClosed()) {
                     try {
-                        connect(listener.accept(), listening.get(target));
+                        connect(listener.accept(), listening.get(target), port);
                     } catch (IOException refused) {
                         // The caller sees the end of its connection.
                     }
                 }
             });
+            return "127.0.0.1:" + listener.getLocalPort();
         }
 
-        private void connect(Socket from, @Nullable Interface target) throws IOException {
+        private void connect(Socket from, @Nullable Interface target, ToIntFunction<Interface> port)
+                throws IOException {
             from.setSoLinger(true, 0);
             if (closed || target == null) {
                 from.close();
                 return;
             }
             try {
-                var to = new Socket(InetAddress.getLoopbackAddress(), target.raftPort);
+                var to = new Socket(InetAddress.getLoopbackAddress(), port.applyAsInt(target));
                 sockets.add(from);
                 target.sockets.add(to);
                 from.setSoLinger(false, 0);

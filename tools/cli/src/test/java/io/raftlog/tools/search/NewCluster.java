@@ -7,6 +7,7 @@ import io.raftlog.protocol.v1.CreateTopicRequest;
 import io.raftlog.protocol.v1.GetMetadataRequest;
 import io.raftlog.protocol.v1.GetNodeStatusRequest;
 import io.raftlog.protocol.v1.GetNodeStatusResponse;
+import io.raftlog.protocol.v1.NodeInfo;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.ReplicaStatus;
 import java.io.IOException;
@@ -19,7 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The volumes of a stopped cluster with empty topics. All histories with this number of nodes begin with a copy of them.
+ * The volumes of a stopped cluster with empty topics. All histories with as many nodes and founders begin with a copy of them.
  *
  * <p>Immutable.
  */
@@ -28,29 +29,30 @@ record NewCluster(List<PartitionId> partitions, Map<Integer, Map<Path, byte[]>> 
     /** In its first seconds, a replica that has lost its files looks new. */
     private static final Duration AGE = Duration.ofSeconds(3);
 
-    private static final Map<Integer, NewCluster> BY_NODES = new HashMap<>();
+    private static final Map<History.Setup, NewCluster> BY_SETUP = new HashMap<>();
 
-    static synchronized NewCluster of(int nodes, Path folder) throws IOException {
-        NewCluster cluster = BY_NODES.get(nodes);
+    static synchronized NewCluster of(History.Setup like, Path folder) throws IOException {
+        var setup = new History.Setup(like.nodes(), 0, 300, false, like.grown());
+        NewCluster cluster = BY_SETUP.get(setup);
         if (cluster == null) {
-            cluster = create(new History.Setup(nodes, 0, 300), folder);
-            BY_NODES.put(nodes, cluster);
+            cluster = create(setup, folder);
+            BY_SETUP.put(setup, cluster);
         }
         return cluster;
     }
 
     private static NewCluster create(History.Setup setup, Path folder) throws IOException {
-        Machines.Listener failing = (nodeId, reason) -> {
-            throw new AssertionError("node " + nodeId + " " + reason);
-        };
-        try (var machines = new Machines(folder, setup, 0, failing)) {
+        try (var machines = new Machines(folder, setup, 0, Map.of(), Machines.Listener.FAILING)) {
             for (int nodeId : machines.ids()) {
                 machines.start(nodeId);
             }
             List<PartitionId> partitions = new ArrayList<>();
             awaitReady(machines, 0);
+            assertThat(machines.await(TIMEOUT, () -> voters(machines) == setup.voters()))
+                    .as("the new cluster has all its voters")
+                    .isTrue();
             for (int partition = 0; partition < History.PARTITIONS; partition++) {
-                partitions.add(createTopic(machines, partition, setup.founders()));
+                partitions.add(createTopic(machines, partition, setup.voters()));
             }
             awaitReady(machines, History.PARTITIONS);
             machines.pass(AGE);
@@ -63,7 +65,17 @@ record NewCluster(List<PartitionId> partitions, Map<Integer, Map<Path, byte[]>> 
         }
     }
 
-    private static void awaitReady(Machines machines, int leaders) throws IOException {
+    private static long voters(Machines machines) {
+        return Objects.requireNonNull(machines.running().get(1))
+                .call(ClusterGrpc.getGetMetadataMethod(), GetMetadataRequest.getDefaultInstance())
+                .stream()
+                .flatMap(metadata -> metadata.getNodesList().stream())
+                .filter(NodeInfo::getVoter)
+                .count();
+    }
+
+    /** Waits until all nodes are ready, and lead this many partitions. */
+    static void awaitReady(Machines machines, int leaders) throws IOException {
         assertThat(machines.await(TIMEOUT, () -> {
                     List<GetNodeStatusResponse> ready = machines.running().values().stream()
                             .flatMap(node -> node
@@ -94,17 +106,11 @@ record NewCluster(List<PartitionId> partitions, Map<Integer, Map<Path, byte[]>> 
                 // One partition keeps writing to its first segment.
                 .putConfigs("segment.ms", partition == 0 ? "3600000" : "500")
                 .build();
-        var describe = GetMetadataRequest.newBuilder().addTopics(name).build();
         List<PartitionId> created = new ArrayList<>();
         machines.await(TIMEOUT, () -> {
             NodeProcess node = Objects.requireNonNull(machines.running().get(1));
             node.call(ClusterGrpc.getCreateTopicMethod(), create);
-            node.call(ClusterGrpc.getGetMetadataMethod(), describe).stream()
-                    .flatMap(response -> response.getTopicsList().stream())
-                    .filter(topic -> !topic.hasError())
-                    .forEach(topic -> created.add(PartitionId.newBuilder()
-                            .setTopicId(topic.getTopicId())
-                            .build()));
+            node.partitionOf(name).ifPresent(created::add);
             return !created.isEmpty();
         });
         return created.get(0);

@@ -12,6 +12,11 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
+import io.raftlog.protocol.v1.ClusterGrpc;
+import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GetNodeStatusRequest;
+import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.protocol.v1.ReplicaStatus;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -46,7 +51,7 @@ final class NodeProcess {
         all.put("data.dir", volume.root().toString());
         try {
             node = Node.start(NodeConfig.of(all), volume.mount(), this::halt);
-            channel = NettyChannelBuilder.forAddress("127.0.0.1", node.address().port())
+            channel = NettyChannelBuilder.forAddress("127.0.0.1", network.clientPort())
                     .usePlaintext()
                     .directExecutor()
                     .build();
@@ -120,6 +125,26 @@ final class NodeProcess {
     /** Completes when the threads of a killed node have ended. */
     CompletableFuture<Void> released() {
         return released;
+    }
+
+    /** The only partition of a topic; empty if the node does not know it, or does not respond. */
+    Optional<PartitionId> partitionOf(String topic) {
+        var request = GetMetadataRequest.newBuilder().addTopics(topic).build();
+        return call(ClusterGrpc.getGetMetadataMethod(), request).stream()
+                .flatMap(response -> response.getTopicsList().stream())
+                .filter(known -> !known.hasError())
+                .map(known ->
+                        PartitionId.newBuilder().setTopicId(known.getTopicId()).build())
+                .findFirst();
+    }
+
+    /** Empty if the node has no open replica of the partition, or does not respond. */
+    Optional<ReplicaStatus> replica(PartitionId partition) {
+        var request = GetNodeStatusRequest.newBuilder()
+                .setTopicId(partition.getTopicId())
+                .build();
+        return call(ClusterGrpc.getGetNodeStatusMethod(), request)
+                .flatMap(status -> status.getReplicasList().stream().findFirst());
     }
 
     /** Returns the response; empty if the node does not run or respond. */

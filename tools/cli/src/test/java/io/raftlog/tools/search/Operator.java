@@ -4,6 +4,7 @@ import com.google.protobuf.TextFormat;
 import io.grpc.MethodDescriptor;
 import io.raftlog.protocol.v1.AlterTopicRequest;
 import io.raftlog.protocol.v1.AlterTopicResponse;
+import io.raftlog.protocol.v1.BrokerGrpc;
 import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.ChangeNodeResponse;
 import io.raftlog.protocol.v1.ClusterGrpc;
@@ -22,6 +23,8 @@ import io.raftlog.protocol.v1.ReplicaCompaction;
 import io.raftlog.protocol.v1.ReplicaMove;
 import io.raftlog.protocol.v1.SkipLostRecordsRequest;
 import io.raftlog.protocol.v1.SkipLostRecordsResponse;
+import io.raftlog.protocol.v1.TrimPartitionRequest;
+import io.raftlog.protocol.v1.TrimPartitionResponse;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,6 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -46,12 +51,15 @@ final class Operator {
     private static final Duration READY_TIMEOUT = Duration.ofSeconds(4);
     private static final Pattern SKIP =
             Pattern.compile("partition skip topic-(\\d)/0 --offsets (\\d+)(?:-(\\d+))? --apply$");
+    private static final Pattern TRIM = Pattern.compile("topic trim topic-(\\d) --partition 0 --before (\\d+) --apply");
 
     private final Machines machines;
     private final Clients clients;
     private final List<PartitionId> partitions;
+    private final Ledger ledger;
 
-    Operator(Machines machines, Clients clients, List<PartitionId> partitions) {
+    Operator(Machines machines, Clients clients, List<PartitionId> partitions, Ledger ledger) {
+        this.ledger = ledger;
         this.machines = machines;
         this.clients = clients;
         this.partitions = partitions;
@@ -90,6 +98,43 @@ final class Operator {
                 throw new AssertionError("cannot enable tiering");
             }
         }
+    }
+
+    /** Gives up this many of the oldest records that are still owed. */
+    String trimOldest(int partition, int records) throws IOException {
+        OptionalLong last = ledger.missing(partition, Map.of()).stream()
+                .mapToLong(entry -> entry.offset)
+                .sorted()
+                .limit(records)
+                .max();
+        return last.isPresent() && clients.awaitLeader(partition)
+                ? trim(partition, last.getAsLong() + 1)
+                : "no record, or no leader";
+    }
+
+    private String trim(int partition, long beforeOffset) {
+        ledger.mayTrim(partition, beforeOffset);
+        var request = TrimPartitionRequest.newBuilder()
+                .setPartition(partitions.get(partition))
+                .setBeforeOffset(beforeOffset);
+        return outcome(clients.leader(partition)
+                .map(clients.nodes()::get)
+                .flatMap(leader -> leader.call(BrokerGrpc.getTrimPartitionMethod(), request.build()))
+                .map(TrimPartitionResponse::getError));
+    }
+
+    /** Runs each {@code topic trim} that a node names, unless it would give up a record that is owed. */
+    List<String> trimLostObjects() {
+        List<String> outcomes = new ArrayList<>();
+        for (MatchResult hint :
+                TRIM.matcher(String.join("\n", problems())).results().toList()) {
+            int partition = Integer.parseInt(hint.group(1));
+            long before = Long.parseLong(hint.group(2));
+            if (ledger.missing(partition, Map.of()).stream().allMatch(entry -> entry.offset >= before)) {
+                outcomes.add(hint.group() + ": " + trim(partition, before));
+            }
+        }
+        return outcomes;
     }
 
     String drain(int nodeId) throws IOException {

@@ -11,10 +11,18 @@ import java.util.regex.Pattern;
 /** One event of a {@link History}. A step that the cluster refuses, or that finds nothing to act on, has no effect. */
 sealed interface Step {
     /** Writes batches of one to three records. */
-    record Write(int partition, int batches, int valueBytes) implements Step {}
+    record Write(int partition, int batches, int valueBytes) implements Step {
+        /** About 24 MB, which is enough for a file that backups share. */
+        static Write large(int partition) {
+            return new Write(partition, 40, 300_000);
+        }
+    }
 
     /** Writes a new value for every key in one transaction. */
     record Transact(int partition, boolean commit) implements Step {}
+
+    /** Deletes the oldest records of a partition on purpose. */
+    record Trim(int partition, int records) implements Step {}
 
     record Compact() implements Step {}
 
@@ -96,8 +104,32 @@ sealed interface Step {
     /** Replaces the volumes with their last snapshots, and starts the nodes. */
     record Restore(Set<Integer> nodes) implements Step {}
 
-    /** Runs copies of the machines at other addresses for a while, as in a restore drill. */
+    /** Runs copies of the machines at other addresses of the same network for a while. */
     record Clone(Set<Integer> nodes) implements Step {}
+
+    /**
+     * Runs a clone of the cluster for a while, from the last snapshots, in a network of its own and with the same bucket.
+     *
+     * @param trims whether the clone deletes all its records
+     */
+    record Drill(boolean trims) implements Step {}
+
+    /** Starts all nodes once on empty volumes. Then their own volumes return, one at a time and in this order. */
+    record StartWithoutVolumes(List<Integer> order) implements Step {}
+
+    enum Store {
+        FOLDER,
+        BUCKET
+    }
+
+    /** Runs {@code backup --keep}. */
+    record Backup(Store store, int keep) implements Step {}
+
+    /** Restores each backup that is left to another cluster. Every history ends with this. */
+    record RestoreBackups() implements Step {}
+
+    /** Runs {@code restore --tiered} to another cluster. */
+    record RestoreTiered() implements Step {}
 
     /** Starts the nodes with empty volumes. */
     record Wipe(Set<Integer> nodes) implements Step {}

@@ -3,6 +3,8 @@
  *
  * <pre>
  * Histories ─► History ─► HistoryRun ─► Clients, Operator ─► Machines: nodes, their Volumes, the Network
+ *                             ├─► Backups, TieredRestores ─► Command ─► Spare: the cluster that takes restores
+ *                             ├─► Drills, Foundings: clones, and second clusters with the same name
  *                             └─► Ledger ◄─ what clients saw, and what BatchScanner finds on the volumes
  * </pre>
  */
