@@ -13,7 +13,9 @@ import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.cluster.liveness.MetadataFreshness;
 import io.raftlog.broker.cluster.placement.CatchUpMonitor;
+import io.raftlog.broker.cluster.placement.FirstStart;
 import io.raftlog.broker.cluster.placement.HostedMetadataReplica;
+import io.raftlog.broker.cluster.placement.Introductions;
 import io.raftlog.broker.cluster.placement.LevelRaiser;
 import io.raftlog.broker.cluster.placement.MembershipReports;
 import io.raftlog.broker.cluster.placement.MetadataReplica;
@@ -30,6 +32,7 @@ import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.PeriodicTask;
 import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.broker.storage.Founding;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.broker.storage.ReplicaCapacity;
 import io.raftlog.metadata.Commands;
@@ -42,6 +45,7 @@ import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LocalPartition;
+import io.raftlog.raft.RaftMember;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,6 +71,7 @@ final class BackgroundTasks implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundTasks.class);
     private static final Duration RECONCILE_INTERVAL = Duration.ofSeconds(10);
     private static final Duration LEVEL_CHECK_INTERVAL = Duration.ofSeconds(1);
+    private static final Duration FOUNDING_INTERVAL = Duration.ofMillis(500);
     private static final Duration DIGEST_POLL_INTERVAL = Duration.ofSeconds(1);
 
     /** Deletions and placement wait for a node's first comparison, so it polls more often until its metadata is trusted. */
@@ -126,7 +131,19 @@ final class BackgroundTasks implements AutoCloseable {
         this.readiness = serving.readiness();
         this.logs = logs;
         this.releaseElections = () -> consensus.host().releaseElections(groupsPreferring(nodeId, images.latest()));
-        MetadataReplica replica = metadataReplica(config, storage, consensus);
+        var introductions = new Introductions(
+                new RaftMember(nodeId, config.addresses().raftAdvertised()), storage.directory(), consensus.metadata());
+        var firstStart = new FirstStart(
+                config.nodeId(),
+                storage.directory().directoryId(),
+                config.foundingNodes(),
+                config.clusterState(),
+                storage.founding(),
+                introductions,
+                config.timing().election(),
+                System::nanoTime);
+        node.resources().add(introductions.serve(firstStart::mayFound));
+        MetadataReplica replica = metadataReplica(config, storage, consensus, firstStart);
         MetadataRole role = node.resources()
                 .add(new MetadataRole(
                         nodeId, storage.directory().directoryId(), replica, consensus.metadata(), consensus.voters()));
@@ -138,6 +155,7 @@ final class BackgroundTasks implements AutoCloseable {
         // It must not wait for the registration, which a node whose metadata version has diverged may never complete.
         PeriodicTask digests = compareMetadata(node, consensus);
         add(digests);
+        add(watchFounding(node, storage.founding(), consensus, introductions, serving.gate()), Trait.USES_FILES);
         add(watchCatchUp(node, storage, consensus, readiness), Trait.NEEDS_REGISTRATION, Trait.USES_FILES);
         this.registration = registration(node, storage, consensus, serving, replica, role);
         add(node.tasks().create("registration", registration::attempt));
@@ -356,14 +374,30 @@ final class BackgroundTasks implements AutoCloseable {
         return node.tasks().create("catch-up", catchUp::run);
     }
 
-    private static MetadataReplica metadataReplica(NodeConfig config, Storage storage, Consensus consensus) {
+    private static PeriodicTask watchFounding(
+            NodeContext node, Founding founding, Consensus consensus, Introductions introductions, ServingGate gate) {
+        node.notices().addFirst(founding::notices);
+        return node.tasks().create("founding", () -> {
+            MetadataImage image = node.images().latest();
+            image.founding().ifPresent(founding::adoptOwn);
+            introductions.introduce(consensus.liveness().heard());
+            // Such a cluster was most likely founded while the real one was out of reach. A stray old machine stops no
+            // larger one.
+            boolean outnumbered = founding.olderNodes() >= image.nodes().size();
+            gate.suspend(founding.notices().stream().findFirst().filter(conflict -> outnumbered));
+            return FOUNDING_INTERVAL;
+        });
+    }
+
+    private static MetadataReplica metadataReplica(
+            NodeConfig config, Storage storage, Consensus consensus, FirstStart firstStart) {
         UUID metadataGroupId = consensus.metadata().groupId();
         return new MetadataReplica(
                 config.nodeId(),
                 consensus.metadata().contacts(),
                 storage.directory().hasJoined(),
                 new HostedMetadataReplica(consensus.host(), storage.directory(), metadataGroupId, config),
-                other -> consensus.host().peers().probe(metadataGroupId, other));
+                firstStart);
     }
 
     private static Registration registration(
@@ -394,6 +428,7 @@ final class BackgroundTasks implements AutoCloseable {
                 consensus.metadata(),
                 node.images(),
                 consensus.levels(),
+                storage.founding()::id,
                 MetadataGroup.TIMEOUT,
                 node.security()::startsEnforcing,
                 passwordFile.isPresent() ? Optional.of(FirstAdmin.command(passwordFile.get())) : Optional.empty());

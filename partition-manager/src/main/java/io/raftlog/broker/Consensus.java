@@ -211,6 +211,7 @@ record Consensus(
                                 storage.generation().contacts(config.foundingNodes()),
                                 voters,
                                 node.images()::latest,
+                                storage.founding(),
                                 storage.generation(),
                                 storage.epochs(),
                                 node.security())),

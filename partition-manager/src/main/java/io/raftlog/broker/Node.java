@@ -13,6 +13,7 @@ import io.raftlog.broker.halt.NotedHalt;
 import io.raftlog.broker.listener.http.HttpListener;
 import io.raftlog.broker.listener.kafka.ReplacedClasses;
 import io.raftlog.broker.runtime.Resources;
+import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.LogMaintenance;
 import io.raftlog.budget.HeapShare;
@@ -23,6 +24,7 @@ import io.raftlog.model.SecurityMode;
 import io.raftlog.raft.FailStop;
 import io.raftlog.tls.CertifiedKey;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -113,6 +115,11 @@ public final class Node implements AutoCloseable {
     /** @param disk has the data directory; for tests that simulate its faults */
     public static Node start(NodeConfig config, Disk disk, FailStop failStop) throws NodeStartException {
         return launch(config, disk, notes -> failStop);
+    }
+
+    /** Whether a node has founded or joined a cluster with this data directory, which need not exist. */
+    public static boolean hasData(Path dataDirectory) {
+        return DataDirectory.hasData(dataDirectory);
     }
 
     private static Node launch(NodeConfig config, Disk disk, Function<HaltNotes, FailStop> failStop)

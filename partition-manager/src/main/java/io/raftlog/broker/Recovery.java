@@ -74,7 +74,8 @@ record Recovery(
                 node.images(), storage.replicas(), () -> generation.current() != 0, node.clock());
         node.notices().add(orphans::notices);
         return new Recovery(
-                new RecoveryCoordinator(nodeId, consensus.metadata(), survivor, generation, node.clock()),
+                new RecoveryCoordinator(
+                        nodeId, consensus.metadata(), survivor, storage.founding(), generation, node.clock()),
                 copies,
                 check,
                 epochs,

@@ -1,5 +1,6 @@
 package io.raftlog.broker;
 
+import com.google.common.base.Ticker;
 import io.raftlog.broker.config.NodeConfig;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.halt.HaltNotes;
@@ -8,6 +9,7 @@ import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.broker.storage.DirectoryEpochs;
 import io.raftlog.broker.storage.DiskSpaceGuard;
+import io.raftlog.broker.storage.Founding;
 import io.raftlog.broker.storage.Generation;
 import io.raftlog.broker.storage.HaltHistory;
 import io.raftlog.broker.storage.NativeCodecs;
@@ -48,6 +50,7 @@ import java.util.function.Function;
  */
 record Storage(
         DataDirectory directory,
+        Founding founding,
         Generation generation,
         DirectoryEpochs epochs,
         HaltHistory halts,
@@ -131,7 +134,13 @@ record Storage(
                 () -> ReplicaStateLimits.segmentBytes(replicas),
                 "raise segment.bytes and segment.ms of topics with many segments, or raise the heap");
         var epochs = new DirectoryEpochs(disk, directory.raft(), directory.hasData());
-        return new Storage(directory, generation, epochs, halts, failStop, space, bucket, replicas, state);
+        Founding founding = Founding.open(
+                config.nodeId(),
+                disk,
+                directory.root(),
+                () -> directory.hasData() || generation.current() != 0 || epochs.remembersPeers(),
+                Ticker.systemTicker());
+        return new Storage(directory, founding, generation, epochs, halts, failStop, space, bucket, replicas, state);
     }
 
     private static ProposalRounds proposalRounds(NodeContext node) {

@@ -219,6 +219,15 @@ public final class Commands {
                 .build();
     }
 
+    /** Like {@link #raiseLevel(int, Set)}, and records the founding id if the level has one. */
+    public static Command raiseLevel(int level, Set<Integer> ableNodes, FoundingId founding) {
+        Command.Builder command = raiseLevel(level, ableNodes).toBuilder();
+        if (level >= FoundingId.LEVEL) {
+            command.getRaiseLevelBuilder().setFoundingId(ByteStrings.of(founding.uuid()));
+        }
+        return command.build();
+    }
+
     static Command openGroupLog(long epoch) {
         return Command.newBuilder()
                 .setOpenGroupLog(OpenGroupLog.newBuilder().setEpoch(epoch))

@@ -100,6 +100,11 @@ public final class MetadataCodec {
                     throw new NewerCommandException("metadata command that raises the cluster to level " + level
                             + ", this version supports level " + Format.NEWEST_LEVEL + ": upgrade this node");
                 }
+                boolean named = FoundingId.fromProto(command.getRaiseLevel().getFoundingId())
+                        .isPresent();
+                if (named && level < FoundingId.LEVEL) {
+                    throw new IllegalArgumentException("a founding id at cluster level " + level);
+                }
             }
             case ALTER_TOPIC_DEFAULTS,
                     ALTER_GROUP_CONFIGS,

@@ -47,6 +47,7 @@ final class MetadataDraft {
     private GroupConfigs groupConfigs;
     private AccessImage access;
     private int level;
+    private Optional<FoundingId> founding;
     private long nextProducerId;
     private long version;
 
@@ -59,6 +60,7 @@ final class MetadataDraft {
         groupConfigs = before.groupConfigs();
         access = before.access();
         level = before.level();
+        founding = before.founding();
         nextProducerId = before.nextProducerId();
         version = before.version();
     }
@@ -221,8 +223,9 @@ final class MetadataDraft {
         version += RecoveryRules.GAP;
     }
 
-    void raiseLevel(int to) {
+    void raiseLevel(int to, Optional<FoundingId> offered) {
         level = to;
+        founding = founding.or(() -> offered);
         version++;
     }
 
@@ -243,6 +246,7 @@ final class MetadataDraft {
                 : new MetadataImage(
                         version,
                         level,
+                        founding,
                         nodes,
                         membership,
                         topics(),

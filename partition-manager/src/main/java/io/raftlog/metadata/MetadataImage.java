@@ -22,6 +22,7 @@ public final class MetadataImage {
     public static final MetadataImage EMPTY = new MetadataImage(
             0,
             1,
+            Optional.empty(),
             Collections.emptySortedMap(),
             ClusterMembership.NONE,
             Topics.NONE,
@@ -32,6 +33,7 @@ public final class MetadataImage {
 
     private final long version;
     private final int level;
+    private final Optional<FoundingId> founding;
     private final SortedMap<Integer, RegisteredNode> nodes;
     private final ClusterMembership membership;
     private final Topics topics;
@@ -43,6 +45,7 @@ public final class MetadataImage {
     MetadataImage(
             long version,
             int level,
+            Optional<FoundingId> founding,
             SortedMap<Integer, RegisteredNode> nodes,
             ClusterMembership membership,
             Topics topics,
@@ -52,6 +55,7 @@ public final class MetadataImage {
             long nextProducerId) {
         this.version = version;
         this.level = level;
+        this.founding = founding;
         this.nodes = Collections.unmodifiableSortedMap(new TreeMap<>(nodes));
         this.membership = membership;
         this.topics = topics;
@@ -73,6 +77,11 @@ public final class MetadataImage {
      */
     public int level() {
         return level;
+    }
+
+    /** The id of the cluster's founding; empty below level 3. */
+    public Optional<FoundingId> founding() {
+        return founding;
     }
 
     /** The registered nodes, by id. */
@@ -207,6 +216,7 @@ public final class MetadataImage {
         return other instanceof MetadataImage that
                 && version == that.version
                 && level == that.level
+                && founding.equals(that.founding)
                 && nodes.equals(that.nodes)
                 && membership.equals(that.membership)
                 && topics().equals(that.topics())

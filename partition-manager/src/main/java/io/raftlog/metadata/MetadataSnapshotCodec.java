@@ -62,6 +62,7 @@ final class MetadataSnapshotCodec {
                 .putAllTopicDefaults(new TreeMap<>(image.topicDefaults()))
                 .setNextProducerId(image.nextProducerId())
                 .setMembership(encode(image.membership()));
+        image.founding().ifPresent(id -> builder.setFoundingId(ByteStrings.of(id.uuid())));
         image.nodes().values().forEach(node -> builder.addNodes(encode(node)));
         image.topics().values().forEach(topic -> builder.addTopics(encode(topic)));
         image.deletedTopics().stream().map(ByteStrings::of).forEach(builder::addDeletedTopics);
@@ -116,6 +117,7 @@ final class MetadataSnapshotCodec {
                 new MetadataImage(
                         snapshot.getVersion(),
                         snapshot.getLevel(),
+                        FoundingId.fromProto(snapshot.getFoundingId()),
                         nodes,
                         decode(snapshot.getMembership()),
                         topics,

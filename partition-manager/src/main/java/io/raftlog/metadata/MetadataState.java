@@ -176,7 +176,7 @@ public final class MetadataState {
                     "nodes " + unconfirmed + " are not known to support cluster level " + command.getLevel(),
                     "see the nodes: raftlog cluster upgrade"));
         }
-        draft.raiseLevel(command.getLevel());
+        draft.raiseLevel(command.getLevel(), FoundingId.fromProto(command.getFoundingId()));
         return draft.done();
     }
 

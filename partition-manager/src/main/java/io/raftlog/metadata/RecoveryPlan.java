@@ -437,6 +437,12 @@ public final class RecoveryPlan {
         return Optional.empty();
     }
 
+    /** Whether the plan is refused for a reason that a restarting node would explain: it is silent, half up, or opens its replicas. */
+    public boolean mayMissRestartingNode(String shownId) {
+        boolean changed = !shownId.isEmpty() && !shownId.equals(id());
+        return !closed.isEmpty() || lost.stream().anyMatch(node -> changed || reached.contains(node));
+    }
+
     /** A short hash of the nodes and data that the plan gives up. Restarts and elections alone do not change it. */
     public String id() {
         StringBuilder loss = new StringBuilder().append(lost);

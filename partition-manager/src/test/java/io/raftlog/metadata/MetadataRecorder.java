@@ -105,13 +105,16 @@ final class MetadataRecorder {
     /** The other logs take these branches, but not at the boundary of their condition. */
     private void boundaries() {
         restore(MetadataReplayer.snapshot(new MetadataState()));
+        int before = level - 1;
+        var founding = new FoundingId(MetadataFixture.topicId(1));
         for (Command command : List.of(
+                Commands.raiseLevel(before, Set.of()),
                 register(1, 0, ""),
                 register(2, 0, ""),
                 Commands.raiseLevel(level, Set.of(1)),
-                Commands.raiseLevel(level, Set.of(1, 2)))) {
-            log.apply(
-                    ByteString.copyFrom(MetadataCodec.encodeCommand(command, 1)).toByteArray());
+                Commands.raiseLevel(level, Set.of(1, 2), founding))) {
+            log.apply(ByteString.copyFrom(MetadataCodec.encodeCommand(command, before))
+                    .toByteArray());
         }
 
         newCluster(2);

@@ -29,7 +29,9 @@ class MetadataReplayTest {
             MembershipRules.decide        1  the codec refuses an empty command
             MetadataState.decide          1  the codec refuses an empty command
             Transactions.apply            1  the codec refuses an empty command
-            MetadataCodec.validate        4  a newer level, and the implicit default of three switches
+            MetadataCodec.validate        7  a newer level, the founding id of level 3, and the implicit default of three switches
+            FoundingId.fromProto          1  level 3
+            MetadataSnapshotCodec.toProto 1  the founding id of level 3
             MembershipRules.stepDone      1  the implicit default of a switch
             MetadataCodec.toProto         1  a snapshot has no tombstones
             MetadataSnapshotCodec.decode  4  a damaged snapshot

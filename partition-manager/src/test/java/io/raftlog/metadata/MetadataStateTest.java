@@ -312,6 +312,7 @@ class MetadataStateTest {
         var full = new MetadataImage(
                 image.version(),
                 image.level(),
+                image.founding(),
                 image.nodes(),
                 image.membership(),
                 image.indexedTopics(),

@@ -1,16 +1,32 @@
 package io.raftlog.raft;
 
 import io.raftlog.model.NodeAddress;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
  * What this node knows about the nodes of its cluster. The Raft port uses it to decide whom it serves.
  *
- * <p>Thread-safe. The methods are called for each frame, and must not block.
+ * <p>Thread-safe. Most methods are called for each frame, and must not block.
  */
 public interface ClusterNodes {
     String clusterId();
+
+    /** Tells this cluster from others with the same {@link #clusterId}. It may be set once, and connections from before then are closed. */
+    default Optional<UUID> founding() {
+        return Optional.empty();
+    }
+
+    /**
+     * Returns why a node with the given {@link #founding} is refused. Called for each handshake, before anything else in it counts.
+     * May block, because this node may adopt that founding.
+     *
+     * @param used whether the node, if it names no founding, is known to have the state of a cluster
+     */
+    default Optional<String> meet(int nodeId, Optional<UUID> founding, boolean used) throws IOException {
+        return Optional.empty();
+    }
 
     /** Whether the node belongs to the cluster, according to this node's metadata, which may be stale. */
     boolean contains(int nodeId);

@@ -275,6 +275,12 @@ class UpgradeTest {
         topics.createAndAlter("raised", 1);
         topics.awaitAgreement();
         assertThat(awaitHealth()).allMatch(node -> node.clusterLevel() == Format.NEWEST_LEVEL);
+        // The cluster has got a founding id.
+        Path first = cluster.nodes().getFirst().data().resolve("founding");
+        eventually()
+                .untilAsserted(() -> assertThat(cluster.nodes())
+                        .allSatisfy(node ->
+                                assertThat(node.data().resolve("founding")).hasSameBinaryContentAs(first)));
     }
 
     /** Starts the nodes that are stopped with this release, and returns the status of one. */

@@ -193,7 +193,6 @@ class OperationsTest {
             case "is replaced" -> {
                 hosts.replace(machine);
                 hosts.run(machine, steps.get(0).group(2));
-                hosts.run(machine, steps.get(1).group(2));
             }
             case "gets raftlog" -> hosts.run(machine, steps.get(0).group(2));
             case "has stopped for good" ->

@@ -176,6 +176,11 @@ public enum ErrorCode {
             false,
             NO_REQUEST,
             "A replica had committed entries that the others have lost. Its files are kept aside."),
+    OTHER_FOUNDING(
+            4044,
+            false,
+            NO_REQUEST,
+            "Nodes of two clusters with the same name have met. They exchange nothing, and keep their data."),
     RETIRED_COPY_KEPT(
             4048,
             false,

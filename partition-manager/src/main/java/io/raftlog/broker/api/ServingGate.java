@@ -23,6 +23,7 @@ public final class ServingGate {
 
     private final Supplier<List<StatusNotice>> notices;
     private volatile Phase phase = Phase.STARTING;
+    private volatile Optional<Refusal> suspension = Optional.empty();
 
     public ServingGate() {
         this(List::of);
@@ -44,10 +45,15 @@ public final class ServingGate {
         phase = Phase.STOPPING;
     }
 
-    /** Returns the refusal for requests while the node is starting or stopping; empty while it is serving. */
+    /** Refuses requests for the given reason, until a call without one. */
+    public void suspend(Optional<StatusNotice> reason) {
+        suspension = reason.map(notice -> new Refusal(ErrorCode.NOT_READY, notice.message(), notice.hint()));
+    }
+
+    /** Returns the refusal for requests while the node is starting, suspended or stopping; empty while it is serving. */
     public Optional<Refusal> refusal() {
         return switch (phase) {
-            case SERVING -> Optional.empty();
+            case SERVING -> suspension;
             case STARTING -> Optional.of(starting());
             case STOPPING ->
                 Optional.of(

@@ -2,13 +2,16 @@ package io.raftlog.broker.cluster;
 
 import io.raftlog.broker.cluster.feed.KnownVoters;
 import io.raftlog.broker.storage.DirectoryEpochs;
+import io.raftlog.broker.storage.Founding;
 import io.raftlog.broker.storage.Generation;
+import io.raftlog.metadata.FoundingId;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.DirectoryEpoch;
 import io.raftlog.raft.PeerSecurity;
 import io.raftlog.raft.RaftMember;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -27,6 +30,7 @@ public record KnownNodes(
         List<RaftMember> founders,
         KnownVoters voters,
         Supplier<MetadataImage> images,
+        Founding identity,
         Generation fence,
         DirectoryEpochs epochs,
         PeerSecurity security)
@@ -48,6 +52,16 @@ public record KnownNodes(
     @Override
     public Optional<UUID> metadataGroup() {
         return Optional.of(metadataGroupId);
+    }
+
+    @Override
+    public Optional<UUID> founding() {
+        return identity.id().map(FoundingId::uuid);
+    }
+
+    @Override
+    public Optional<String> meet(int nodeId, Optional<UUID> founding, boolean used) throws IOException {
+        return identity.meet(nodeId, founding.map(FoundingId::new), used);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.raftlog.broker.cluster;
 
 import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.FoundingId;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.v1.Command;
 import java.util.Optional;
@@ -28,7 +29,7 @@ public record NodeLevels(IntUnaryOperator newest) {
         int next = image.level() + 1;
         Set<Integer> able = able(image, next);
         return !able.isEmpty() && able.equals(image.nodes().keySet())
-                ? Optional.of(Commands.raiseLevel(next, able))
+                ? Optional.of(Commands.raiseLevel(next, able, FoundingId.ofExisting(image)))
                 : Optional.empty();
     }
 }

@@ -22,6 +22,7 @@ public final class ConfigKeys {
     static final String NODE_RACK_PREVIOUS = "node.rack.previous";
     static final String DATA_DIR = "data.dir";
     static final String CLUSTER_NODES = "cluster.nodes";
+    static final String CLUSTER_STATE = "cluster.state";
     public static final String LISTEN = "listen";
     public static final String ADVERTISED = "advertised";
     public static final String KAFKA_LISTEN = "kafka.listen";
@@ -136,6 +137,15 @@ public final class ConfigKeys {
                             + " their Raft ports: 1@10.0.0.1:9501,2@10.0.0.2:9501,3@10.0.0.3:9501. The same on all"
                             + " nodes, and fixed by the first start. A node that is not among them joins them when it"
                             + " starts; such a node may list any of the cluster's nodes.")
+            .define(
+                    CLUSTER_STATE,
+                    STRING,
+                    "auto",
+                    ConfigDef.ValidString.in("auto", "new", "existing"),
+                    HIGH,
+                    "Whether a node of cluster.nodes with an empty data.dir may found the cluster, which needs all these"
+                            + " nodes to be empty. existing: never; it waits for the other nodes. auto: only if no node"
+                            + " of an existing cluster calls it within election.timeout.ms. new: without that wait.")
             .define(
                     LISTEN,
                     STRING,

@@ -15,6 +15,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -54,6 +55,7 @@ public record NodeConfig(
         Optional<Path> adminPasswordFile,
         List<String> superusers,
         List<RaftMember> foundingNodes,
+        ClusterState clusterState,
         TopicDefaults topicDefaults,
         Storage storage,
         Disk disk,
@@ -290,6 +292,7 @@ public record NodeConfig(
                             : Optional.of(path(ConfigKeys.ADMIN_PASSWORD_FILE)),
                     ConfigRules.splitUsers(text(ConfigKeys.SUPERUSERS)),
                     founding,
+                    ClusterState.valueOf(text(ConfigKeys.CLUSTER_STATE).toUpperCase(Locale.ROOT)),
                     new TopicDefaults(
                             number(ConfigKeys.DEFAULT_PARTITIONS), number(ConfigKeys.DEFAULT_REPLICATION_FACTOR)),
                     new Storage(

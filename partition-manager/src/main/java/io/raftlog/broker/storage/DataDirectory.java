@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * node.identity      which node and cluster it belongs to; written once, at the first start
  * lock               locked while a node runs
  * halted             why the node halted the last times
+ * founding           which founding of the cluster it belongs to, see {@link Founding}
  * founded            exists if this node was a founding member of the metadata group
  * joined             exists if this node was added to the metadata group later, or again
  * observer           exists while this node has no replica of the metadata group on purpose

@@ -109,6 +109,11 @@ public final class DirectoryEpochs {
         return ofPeers.getOrDefault(peer, DirectoryEpoch.NONE);
     }
 
+    /** Whether a registered node has ever announced itself to this directory. */
+    public boolean remembersPeers() {
+        return ofPeers.values().stream().anyMatch(epoch -> !epoch.equals(DirectoryEpoch.NONE));
+    }
+
     /** Records a peer's announcement. It is durable after the next {@link #save}. */
     public void remember(int peer, DirectoryEpoch epoch) {
         ofPeers.merge(peer, epoch, BinaryOperator.maxBy(Comparator.naturalOrder()));

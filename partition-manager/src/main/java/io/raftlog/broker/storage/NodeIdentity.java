@@ -9,6 +9,7 @@ import io.raftlog.broker.config.TextFile;
 import io.raftlog.log.disk.ChecksummedFile;
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.Disk;
+import io.raftlog.metadata.FoundingId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.raft.RaftMember;
 import java.io.ByteArrayOutputStream;
@@ -17,6 +18,7 @@ import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -73,8 +75,8 @@ record NodeIdentity(String clusterId, int nodeId, UUID directoryId, List<RaftMem
                     directory + " holds the data of a node, but " + FILE + " that identifies the node is missing",
                     "restore " + file + ", or use an empty directory");
         }
-        NodeIdentity identity =
-                new NodeIdentity(config.clusterId(), config.nodeId(), UUID.randomUUID(), config.foundingNodes());
+        NodeIdentity identity = new NodeIdentity(
+                config.clusterId(), config.nodeId(), FoundingId.newDirectoryId(Instant.now()), config.foundingNodes());
         identity.write(disk, file);
         return identity;
     }

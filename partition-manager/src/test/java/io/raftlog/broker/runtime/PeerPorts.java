@@ -19,9 +19,11 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** The real Raft ports of nodes that have no Raft groups. The nodes know each other's addresses. */
 public final class PeerPorts implements AutoCloseable {
@@ -108,8 +110,23 @@ public final class PeerPorts implements AutoCloseable {
                 nodes);
     }
 
-    /** A cluster that contains every node id. */
-    public record AnyNode(String clusterId) implements ClusterNodes {
+    /** A cluster that contains every node id, and has the founding of the node that it has met last. */
+    public record AnyNode(String clusterId, AtomicReference<Optional<UUID>> adopted) implements ClusterNodes {
+        public AnyNode(String clusterId) {
+            this(clusterId, new AtomicReference<>(Optional.empty()));
+        }
+
+        @Override
+        public Optional<UUID> founding() {
+            return Objects.requireNonNull(adopted.get());
+        }
+
+        @Override
+        public Optional<String> meet(int nodeId, Optional<UUID> founding, boolean used) {
+            adopted.set(founding);
+            return Optional.empty();
+        }
+
         @Override
         public boolean contains(int nodeId) {
             return true;

@@ -27,6 +27,8 @@ final class PeerAdmission {
     private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
     private static final String STALE = "it remembers a later state of this node's data directory";
 
+    static final String OUTDATED = "this node has got its founding id since the handshake";
+
     /** Begins the refusal of a second process. The address of the first one follows. */
     private static final String IN_USE = "its id is in use by the node at ";
 
@@ -54,7 +56,7 @@ final class PeerAdmission {
     }
 
     private Handshake handshakeFor(int nodeId) {
-        return new Handshake(nodes.clusterId(), ownId(), nodes.generation(), nodes.epochOf(nodeId));
+        return new Handshake(nodes.clusterId(), nodes.founding(), ownId(), nodes.generation(), nodes.epochOf(nodeId));
     }
 
     /** The call id of this node's handshakes; see {@link Incarnations}. */
@@ -89,8 +91,10 @@ final class PeerAdmission {
      * node. Without this check, that node could be reached under two ids and count twice towards a quorum.
      *
      * @param expected the peer id of the node
+     * @param sent this node's handshake
+     * @return the node's handshake
      */
-    void checkReply(String expected, FrameSocket socket, ByteString reply) throws IOException {
+    Handshake checkReply(String expected, FrameSocket socket, Handshake sent, ByteString reply) throws IOException {
         Handshake found = Handshake.read(reply);
         if (!found.clusterId().equals(nodes.clusterId())) {
             throw new IOException("the address belongs to cluster " + found.clusterId());
@@ -102,6 +106,12 @@ final class PeerAdmission {
         if (unproven.isPresent()) {
             throw new IOException(unproven.get());
         }
+        // A new node would have adopted the founding that this node has named.
+        boolean used = found.isUsed() || sent.founding().isPresent();
+        Optional<String> foreign = nodes.meet(found.nodeId(), found.founding(), used);
+        if (foreign.isPresent() || !isCurrent(found)) {
+            throw new IOException(foreign.orElse(OUTDATED));
+        }
         nodes.reached(found.nodeId(), found.generation());
         Optional<String> fenced = nodes.refusal(found.nodeId(), found.generation());
         if (fenced.isPresent()) {
@@ -110,10 +120,16 @@ final class PeerAdmission {
         if (nodes.isStale(found.nodeId(), found.remembered(), /* outgoing= */ true)) {
             throw new IOException(STALE);
         }
+        return found;
+    }
+
+    /** Whether this node still has the founding with which a connection was admitted. Two new nodes may adopt different ones. */
+    boolean isCurrent(Handshake admitted) {
+        return admitted.founding().equals(nodes.founding());
     }
 
     /**
-     * Exchanges the handshakes of an incoming connection, and returns the caller's. A caller that is refused still gets
+     * Exchanges the handshakes of an incoming connection, and returns the caller's, with the founding that both share from now on. A caller that is refused still gets
      * this node's handshake, so that it can work out why it was refused. A caller without the right certificate gets only the reason.
      *
      * @param holders see {@link Incarnations#rivalOf}
@@ -127,32 +143,44 @@ final class PeerAdmission {
             throw new IOException("the connection began with " + first.kind() + " instead of a handshake");
         }
         Handshake caller = Handshake.read(first.bytes());
-        // A second process gets no handshake either, because the epoch in it would make that process quarantine its
-        // replicas.
-        Optional<String> refusal = unproven(caller, socket).or(() -> inUse(caller, first.call(), holders));
+        Optional<String> refusal = unproven(caller, socket);
+        Optional<String> foreign = refusal.isEmpty() ? foreign(caller) : Optional.empty();
+        if (refusal.isEmpty() && foreign.isEmpty()) {
+            // A second process gets no handshake either, because the epoch in it would make that process quarantine its
+            // replicas.
+            refusal = inUse(caller, first.call(), holders);
+        }
         if (refusal.isPresent()) {
             socket.write(Frame.ofText(FrameKind.FAILED, first.call(), refusal.get()));
             throw refuse(caller, refusal.get());
         }
         tls.trackAdmitted(socket);
-        socket.write(new Frame(
-                FrameKind.REPLY,
-                incarnations.replyTo(first.call()),
-                handshakeFor(caller.nodeId()).toPayload()));
-        if (!caller.clusterId().equals(nodes.clusterId())) {
-            throw refuse(caller, "it belongs to cluster " + caller.clusterId());
+        Handshake own = handshakeFor(caller.nodeId());
+        socket.write(new Frame(FrameKind.REPLY, incarnations.replyTo(first.call()), own.toPayload()));
+        if (foreign.isPresent()) {
+            throw refuse(caller, foreign.get());
         }
-        requireAdmitted(caller, socket);
+        // A caller without a founding adopts the one in the reply, or closes the connection.
+        var admitted = new Handshake(
+                caller.clusterId(), own.founding(), caller.nodeId(), caller.generation(), caller.remembered());
+        requireAdmitted(admitted, socket);
         if (nodes.isStale(caller.nodeId(), caller.remembered(), /* outgoing= */ false)) {
             throw refuse(caller, STALE);
         }
-        return caller;
+        return admitted;
+    }
+
+    /** Returns a refusal if the caller belongs to another cluster, whatever that one's name. */
+    private Optional<String> foreign(Handshake caller) throws IOException {
+        return caller.clusterId().equals(nodes.clusterId())
+                ? nodes.meet(caller.nodeId(), caller.founding(), caller.isUsed())
+                : Optional.of("it belongs to cluster " + caller.clusterId());
     }
 
     /** Returns a refusal if another process than the caller runs as its node. */
     private Optional<String> inUse(
             Handshake caller, long incarnation, IntFunction<Optional<Incarnations.Holder>> holders) {
-        return caller.clusterId().equals(nodes.clusterId()) && isMember(caller.nodeId())
+        return isMember(caller.nodeId())
                 ? incarnations.rivalOf(caller.nodeId(), incarnation, holders).map(address -> IN_USE + address)
                 : Optional.empty();
     }
@@ -171,13 +199,13 @@ final class PeerAdmission {
     }
 
     /**
-     * Closes the connection if the caller has been fenced, or the cluster secured, since the handshake. The caller then
+     * Closes the connection if the caller has been fenced, or the cluster founded or secured, since the handshake. The caller then
      * has to repeat the handshake.
      */
     void requireAdmitted(Handshake caller, FrameSocket socket) throws IOException {
         Optional<String> refusal = unproven(caller, socket);
         if (refusal.isEmpty()) {
-            refusal = nodes.refusal(caller.nodeId(), caller.generation());
+            refusal = isCurrent(caller) ? nodes.refusal(caller.nodeId(), caller.generation()) : Optional.of(OUTDATED);
         }
         if (refusal.isPresent()) {
             socket.close();

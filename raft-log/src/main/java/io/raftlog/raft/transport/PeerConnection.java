@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
@@ -28,6 +29,9 @@ final class PeerConnection {
     private final AtomicBoolean broken = new AtomicBoolean();
     private volatile long lastReplyNanos = System.nanoTime();
 
+    /** See {@link PeerAdmission#isCurrent}. */
+    private volatile BooleanSupplier current = () -> true;
+
     private PeerConnection(String name, FrameSocket socket) {
         this.name = name;
         this.socket = socket;
@@ -41,6 +45,9 @@ final class PeerConnection {
     }
 
     boolean isBroken() {
+        if (!current.getAsBoolean()) {
+            close(new IOException(PeerAdmission.OUTDATED));
+        }
         return broken.get();
     }
 
@@ -51,11 +58,11 @@ final class PeerConnection {
      */
     void identify(PeerAdmission admission) throws IOException {
         try {
-            var reply = call(
-                    FrameKind.IDENTIFY,
-                    admission.incarnation(),
-                    admission.handshakeFor(name).toPayload());
-            admission.checkReply(name, socket, PeerTransport.await(reply, FrameSocket.CONNECT_TIMEOUT_MS));
+            Handshake sent = admission.handshakeFor(name);
+            var reply = call(FrameKind.IDENTIFY, admission.incarnation(), sent.toPayload());
+            Handshake found = admission.checkReply(
+                    name, socket, sent, PeerTransport.await(reply, FrameSocket.CONNECT_TIMEOUT_MS));
+            current = () -> admission.isCurrent(found);
         } catch (RemoteFailureException e) {
             close(e);
             admission.refused(e);

@@ -171,12 +171,10 @@ final class PeerMethods implements PeerPort {
         FrameSocket socket = admission.tls().connect(peers.addressOf(node));
         try {
             socket.setReadTimeout(readTimeout);
-            socket.write(new Frame(
-                    FrameKind.IDENTIFY,
-                    admission.incarnation(),
-                    admission.handshakeFor(node.toString()).toPayload()));
+            Handshake sent = admission.handshakeFor(node.toString());
+            socket.write(new Frame(FrameKind.IDENTIFY, admission.incarnation(), sent.toPayload()));
             try {
-                admission.checkReply(node.toString(), socket, read(socket, FrameKind.REPLY, node.toString()));
+                admission.checkReply(node.toString(), socket, sent, read(socket, FrameKind.REPLY, node.toString()));
             } catch (RemoteFailureException e) {
                 admission.refused(e);
                 throw e;

@@ -145,15 +145,13 @@ final class Peers {
             FrameSocket socket = admission.tls().connect(addressOf(id));
             try {
                 socket.setReadTimeout(HOLDER_TIMEOUT);
-                socket.write(new Frame(
-                        FrameKind.IDENTIFY,
-                        Incarnations.QUERY,
-                        admission.handshakeFor(id.toString()).toPayload()));
+                Handshake sent = admission.handshakeFor(id.toString());
+                socket.write(new Frame(FrameKind.IDENTIFY, Incarnations.QUERY, sent.toPayload()));
                 Frame reply = socket.read();
                 if (reply.kind() != FrameKind.REPLY) {
                     return Optional.empty();
                 }
-                admission.checkReply(id.toString(), socket, reply.bytes());
+                admission.checkReply(id.toString(), socket, sent, reply.bytes());
                 return Optional.of(new Incarnations.Holder(moved.getOrDefault(id, advertised), reply.call()));
             } finally {
                 socket.close();

@@ -12,6 +12,7 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -57,7 +58,7 @@ final class FakeServer {
     /** The handshake of {@link #LEADER}. */
     static final PeerTls PLAIN = new PeerTls("test", PeerSecurity.NONE);
 
-    static final Handshake CALLER = new Handshake("test", 1, 0, DirectoryEpoch.NONE);
+    static final Handshake CALLER = new Handshake("test", Optional.empty(), 1, 0, DirectoryEpoch.NONE);
 
     private FakeServer() {}
 

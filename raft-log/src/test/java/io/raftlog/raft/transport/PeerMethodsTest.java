@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -229,7 +230,7 @@ class PeerMethodsTest {
                     .write(new Frame(
                             FrameKind.REPLY,
                             frame.call(),
-                            new Handshake("test", 2, 0, DirectoryEpoch.NONE).toPayload()));
+                            new Handshake("test", Optional.empty(), 2, 0, DirectoryEpoch.NONE).toPayload()));
             frame = Frame.readFrom(in, Frame.Memory.UNLIMITED);
         }
         return frame.kind();

@@ -335,7 +335,9 @@ class PeerTlsTest {
             socket.getInputStream().skipNBytes(1);
             var frames = new FrameSocket(socket, socket, OptionalInt.empty(), null);
             frames.write(new Frame(
-                    FrameKind.IDENTIFY, 1, new Handshake("test", claimedId, 0, DirectoryEpoch.NONE).toPayload()));
+                    FrameKind.IDENTIFY,
+                    1,
+                    new Handshake("test", Optional.empty(), claimedId, 0, DirectoryEpoch.NONE).toPayload()));
             return frames.read();
         }
     }

@@ -19,6 +19,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -145,7 +146,7 @@ class PeerTransportTest {
         var writer = new FrameWriter(connection.getOutputStream(), failure -> {});
         Preamble.check(in);
         for (Frame.Payload reply : List.of(
-                new Handshake("test", 2, 0, DirectoryEpoch.NONE).toPayload(),
+                new Handshake("test", Optional.empty(), 2, 0, DirectoryEpoch.NONE).toPayload(),
                 new Frame.Payload.Bytes(ByteString.EMPTY))) {
             writer.write(new Frame(
                     FrameKind.REPLY, Frame.readFrom(in, Frame.Memory.UNLIMITED).call(), reply));

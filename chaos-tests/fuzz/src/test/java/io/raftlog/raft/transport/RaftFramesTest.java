@@ -9,6 +9,7 @@ import io.raftlog.raft.DirectoryEpoch;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.util.ProtoUtils;
@@ -30,7 +31,8 @@ class RaftFramesTest {
         Frame frame = Frame.readFrom(in, Frame.Memory.UNLIMITED);
 
         assertThat(handshake.kind()).isEqualTo(FrameKind.IDENTIFY);
-        assertThat(Handshake.read(handshake.bytes())).isEqualTo(new Handshake("c", 2, 0, DirectoryEpoch.NONE));
+        assertThat(Handshake.read(handshake.bytes()))
+                .isEqualTo(new Handshake("c", Optional.empty(), 2, 0, DirectoryEpoch.NONE));
         assertThat(frame.kind()).isEqualTo(FrameKind.APPEND);
         var append = AppendEntriesRequestProto.parseFrom(frame.bytes());
         RaftMessages.checkEnvelope(append.getServerRequest(), 2, 1);

@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** A connection to a Raft port that sends arbitrary payloads with the transport's own classes. */
@@ -29,7 +30,10 @@ public final class RawPeer implements Closeable {
 
     /** Claims to be a node of the cluster. */
     public void identify(String clusterId, int nodeId, Duration timeout) throws IOException {
-        call(FrameKind.IDENTIFY, new Handshake(clusterId, nodeId, 0, DirectoryEpoch.NONE).toPayload(), timeout);
+        call(
+                FrameKind.IDENTIFY,
+                new Handshake(clusterId, Optional.empty(), nodeId, 0, DirectoryEpoch.NONE).toPayload(),
+                timeout);
     }
 
     /** Sends a frame and waits for the next one, which may report a failure. */

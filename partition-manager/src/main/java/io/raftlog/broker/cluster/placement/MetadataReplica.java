@@ -3,18 +3,14 @@ package io.raftlog.broker.cluster.placement;
 import io.raftlog.metadata.MetadataSeed;
 import io.raftlog.raft.GroupQuarantinedException;
 import io.raftlog.raft.RaftMember;
-import io.raftlog.raft.RemoteGroupState;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens this node's replica of the metadata group, and decides whether the node may create the group as a founding
- * member or must join it later. An empty directory is ambiguous: this may be a first start, or the disk may have been
- * replaced. After a lost disk the node must not vote, because it has lost entries that it acknowledged.
+ * Opens this node's replica of the metadata group, as a founding member or as one that joins later. After a lost disk the node
+ * must not vote, because it has lost entries that it acknowledged.
  *
  * <p>Thread-safe.
  */
@@ -72,28 +68,21 @@ public final class MetadataReplica {
     private final boolean joined;
     private final List<RaftMember> otherFounders;
     private final boolean founder;
-    private final Function<RaftMember, RemoteGroupState> probe;
-    private String lastAwaited = "";
+    private final FirstStart firstStart;
     /** Whether the cluster has recorded the loss of this node's replica, whose files are still there. */
     private boolean setAside;
 
     /**
      * @param nodeId this node
      * @param joined whether this node was added to the group later, and is not a founding member
-     * @param probe asks another node for the state of its metadata replica
      */
-    public MetadataReplica(
-            int nodeId,
-            List<RaftMember> founders,
-            boolean joined,
-            Group group,
-            Function<RaftMember, RemoteGroupState> probe) {
+    public MetadataReplica(int nodeId, List<RaftMember> founders, boolean joined, Group group, FirstStart firstStart) {
         this.group = group;
         this.joined = joined;
         this.founder = founders.stream().anyMatch(member -> member.nodeId() == nodeId);
         this.otherFounders =
                 founders.stream().filter(member -> member.nodeId() != nodeId).toList();
-        this.probe = probe;
+        this.firstStart = firstStart;
     }
 
     /** Opens the replica if that is safe. May block while it probes other nodes. */
@@ -143,34 +132,11 @@ public final class MetadataReplica {
     }
 
     private State prepareFirstStart() throws IOException {
-        Optional<RaftMember> silent = Optional.empty();
-        for (RaftMember other : otherFounders) {
-            switch (probe.apply(other)) {
-                case WRITTEN -> {
-                    LOG.warn(
-                            "the cluster has been founded (node {} has its metadata), but this node has no replica"
-                                    + " of it; requesting to be added again",
-                            other.nodeId());
-                    return State.OUTSIDE;
-                }
-                // Two new replicas would outvote the one that is starting, or that a recovery could use.
-                case UNREACHABLE, CLOSED -> silent = Optional.of(other);
-                case ABSENT, EMPTY -> LOG.debug("node {} has no metadata yet", other.nodeId());
-            }
+        State decided = firstStart.decide();
+        if (decided == State.OPEN) {
+            group.found();
         }
-        if (silent.isPresent()) {
-            String awaited = silent.get().toString();
-            if (!awaited.equals(lastAwaited)) {
-                lastAwaited = awaited;
-                LOG.info(
-                        "first start: waiting for node {} at {} to start, and to open its metadata if it has any",
-                        silent.get().nodeId(),
-                        silent.get().address());
-            }
-            return State.WAITING;
-        }
-        group.found();
-        return State.OPEN;
+        return decided;
     }
 
     /** Creates an empty replica. Call this only after the cluster has allowed this node to be added to the group. */

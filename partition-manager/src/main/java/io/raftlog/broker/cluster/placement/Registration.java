@@ -5,6 +5,7 @@ import io.raftlog.broker.cluster.NodeLevels;
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.FoundingId;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
@@ -24,6 +25,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,6 +50,7 @@ public final class Registration {
     private final MetadataGroup group;
     private final LatestMetadata images;
     private final NodeLevels levels;
+    private final Supplier<Optional<FoundingId>> founding;
     private final Duration timeout;
     private final BooleanSupplier startsEnforcing;
     private final Optional<Command> firstAdmin;
@@ -71,6 +74,7 @@ public final class Registration {
             MetadataGroup group,
             LatestMetadata images,
             NodeLevels levels,
+            Supplier<Optional<FoundingId>> founding,
             Duration timeout,
             BooleanSupplier startsEnforcing,
             Optional<Command> firstAdmin) {
@@ -82,6 +86,7 @@ public final class Registration {
         this.group = group;
         this.images = images;
         this.levels = levels;
+        this.founding = founding;
         this.timeout = timeout;
         this.startsEnforcing = startsEnforcing;
         this.firstAdmin = firstAdmin;
@@ -182,7 +187,9 @@ public final class Registration {
                 && propose(Commands.barrier()) instanceof MetadataReply.Done done
                 && done.version() == 0;
         if (isNew) {
-            propose(Commands.raiseLevel(Format.NEWEST_LEVEL, Set.of()));
+            propose(founding.get()
+                    .map(id -> Commands.raiseLevel(Format.NEWEST_LEVEL, Set.of(), id))
+                    .orElseGet(() -> Commands.raiseLevel(Format.NEWEST_LEVEL, Set.of())));
         }
     }
 

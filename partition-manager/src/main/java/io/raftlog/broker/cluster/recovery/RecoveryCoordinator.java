@@ -2,6 +2,7 @@ package io.raftlog.broker.cluster.recovery;
 
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.broker.storage.Founding;
 import io.raftlog.broker.storage.Generation;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
@@ -13,6 +14,7 @@ import io.raftlog.metadata.v1.NodeSurvey;
 import io.raftlog.metadata.v1.RecoveryOrder;
 import io.raftlog.metadata.v1.SurveyRequest;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import java.io.IOException;
@@ -45,6 +47,7 @@ public final class RecoveryCoordinator {
     /** Exceeds {@link LostMajorityCheck#TIMEOUT}, because a surveyed node may wait that long for its own calls. */
     private static final Duration CALL_TIMEOUT = Duration.ofSeconds(6);
 
+    private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(200);
 
     /**
@@ -56,16 +59,23 @@ public final class RecoveryCoordinator {
     private final int nodeId;
     private final HostedMetadataGroup metadata;
     private final Survivor self;
+    private final Founding founding;
     private final Generation generation;
     private final InstantSource clock;
     private final PeerPort port;
     private final AtomicBoolean running = new AtomicBoolean();
 
     public RecoveryCoordinator(
-            int nodeId, HostedMetadataGroup metadata, Survivor self, Generation generation, InstantSource clock) {
+            int nodeId,
+            HostedMetadataGroup metadata,
+            Survivor self,
+            Founding founding,
+            Generation generation,
+            InstantSource clock) {
         this.nodeId = nodeId;
         this.metadata = metadata;
         this.self = self;
+        this.founding = founding;
         this.generation = generation;
         this.clock = clock;
         this.port = metadata.host().peers().port();
@@ -88,7 +98,7 @@ public final class RecoveryCoordinator {
 
     private RecoveryPlan run(String planId, boolean apply) {
         Map<Integer, RaftMember> nodes = new TreeMap<>();
-        RecoveryPlan plan = plan(surveyAll(nodes));
+        RecoveryPlan plan = planAfterRestarts(planId, nodes);
         RequestException.throwIfPresent(plan.refusal(planId, apply));
         if (!apply) {
             return plan;
@@ -123,6 +133,23 @@ public final class RecoveryCoordinator {
                     ErrorCode.METADATA_UNAVAILABLE);
         }
         return plan;
+    }
+
+    /** Plans again while a node may be restarting, as nodes do when they find their directory stale. */
+    private RecoveryPlan planAfterRestarts(String planId, Map<Integer, RaftMember> nodes) {
+        Instant deadline = clock.instant().plus(RESTART_TIMEOUT);
+        while (true) {
+            Map<Integer, NodeSurvey> surveys = surveyAll(nodes);
+            // The nodes of another founding would count as lost, although their real directories may be intact.
+            RequestException.throwIfPresent(founding.notices().stream()
+                    .findFirst()
+                    .map(conflict -> new Refusal(ErrorCode.RECOVERY_REFUSED, conflict.message(), conflict.hint())));
+            RecoveryPlan plan = plan(surveys);
+            if (!plan.mayMissRestartingNode(planId) || clock.instant().isAfter(deadline)) {
+                return plan;
+            }
+            LockSupport.parkNanos(RETRY_BACKOFF.toNanos());
+        }
     }
 
     /**

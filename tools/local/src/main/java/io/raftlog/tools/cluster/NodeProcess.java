@@ -1,5 +1,6 @@
 package io.raftlog.tools.cluster;
 
+import io.raftlog.broker.Node;
 import io.raftlog.broker.config.RemoteSettings;
 import io.raftlog.broker.config.TlsSettings;
 import io.raftlog.common.OwnerOnly;
@@ -47,8 +48,11 @@ final class NodeProcess {
         if (cluster.racks() > 0) {
             config.setProperty("node.rack", cluster.rackOf(node.id()));
         }
-        // Another distribution may be too old for the setting.
+        // Another distribution may be too old for these settings.
         if (node.program().isEmpty()) {
+            if (cluster.nodes().stream().noneMatch(member -> Node.hasData(directory.data(member.id())))) {
+                config.setProperty("cluster.state", "new");
+            }
             config.setProperty(
                     RemoteSettings.URL, "file://" + directory.bucket().toAbsolutePath());
         }

@@ -77,6 +77,11 @@ public final class SetupCommand extends Subcommand {
     String host;
 
     @Option(
+            names = "--replace",
+            description = "This machine replaces a lost one: it waits for the cluster, and never founds a new one.")
+    boolean replace;
+
+    @Option(
             names = "--rack",
             paramLabel = "NAME",
             description = "The rack, zone or data centre of this machine. Replicas are spread over the racks.")
@@ -145,6 +150,9 @@ public final class SetupCommand extends Subcommand {
                 IntStream.range(0, founders.size())
                         .mapToObj(i -> (i + 1) + "@" + founders.get(i))
                         .collect(Collectors.joining(",")));
+        if (replace) {
+            settings.put("cluster.state", "existing");
+        }
         if (!isFounder) {
             settings.put("raft.advertised", own.toString());
         }
