@@ -41,6 +41,7 @@ public enum ErrorCode {
     CHANGE_IN_PROGRESS(1022, true, DID_NOT_HAPPEN, "Another change of the same replicas is in progress."),
     NODE_IN_USE(1023, false, DID_NOT_HAPPEN, "The node still holds replicas."),
     RECOVERY_REFUSED(1030, false, DID_NOT_HAPPEN, "No majority is lost, or the plan is uncertain or has changed."),
+    SEVERAL_HISTORIES(1031, false, DID_NOT_HAPPEN, "The bucket has several histories of a partition: choose one."),
 
     NOT_LEADER(
             2001,

@@ -152,6 +152,7 @@ final class KafkaErrors {
                     BUDGET_SCARCE,
                     NOT_SENT,
                     RECOVERY_REFUSED,
+                    SEVERAL_HISTORIES,
                     MAJORITY_LOST,
                     NODE_FENCED,
                     NODE_REMOVED,
