@@ -16,7 +16,7 @@ import io.raftlog.model.TopicPartition;
 import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.backup.Backup;
-import io.raftlog.tools.backup.BackupFolder;
+import io.raftlog.tools.backup.BackupStore;
 import io.raftlog.tools.backup.Restore;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.nio.file.Path;
@@ -83,7 +83,7 @@ class BackupUnderLoadTest {
 
             acknowledged.forEach((partition, records) -> before.put(partition, new TreeMap<>(records)));
             committedBefore = Map.copyOf(committed);
-            Backup.of(client, new BackupFolder(folder.resolve("backups")), Set.of(), true, SILENT);
+            Backup.of(client, BackupStore.inFolder(folder.resolve("backups")), Set.of(), true, SILENT);
             assertThat(count(acknowledged))
                     .as("records written during the backup")
                     .isGreaterThan(count(before));
@@ -96,8 +96,8 @@ class BackupUnderLoadTest {
         try (LocalCluster target = started("target");
                 RaftlogClient client = RaftlogClient.connect(target.bootstrapServers())) {
             target.kill(3);
-            Restore restore =
-                    new Restore(client, new BackupFolder(folder.resolve("backups")).find(), Restore.Options.DEFAULT);
+            Restore restore = new Restore(
+                    client, BackupStore.inFolder(folder.resolve("backups")).find(), Restore.Options.DEFAULT);
             restore.apply(warning -> {});
             // Let node 3 catch up from the other two nodes, and then kill node 1.
             target.restart(3, DEADLINE, ready -> {});
@@ -133,7 +133,7 @@ class BackupUnderLoadTest {
                 await().atMost(DEADLINE).until(() -> !read(client, COPIED).isEmpty());
                 for (int i = 0; i < 3; i++) {
                     backups.add(folder.resolve("backup" + i));
-                    Backup.of(client, new BackupFolder(backups.get(i)), Set.of(), true, SILENT);
+                    Backup.of(client, BackupStore.inFolder(backups.get(i)), Set.of(), true, SILENT);
                 }
             }
             stopped.set(true);
@@ -143,7 +143,7 @@ class BackupUnderLoadTest {
         for (Path backup : backups) {
             try (LocalCluster target = started(backup.getFileName() + "-restored");
                     RaftlogClient client = RaftlogClient.connect(target.bootstrapServers())) {
-                new Restore(client, new BackupFolder(backup).find(), Restore.Options.DEFAULT).apply(warning -> {});
+                new Restore(client, BackupStore.inFolder(backup).find(), Restore.Options.DEFAULT).apply(warning -> {});
                 try (AutoCloseable copying = copyExactlyOnce(client)) {
                     await().atMost(DEADLINE)
                             .until(() -> client.admin().groupLag(GROUP).join().partitions().stream()

@@ -8,10 +8,12 @@ import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.backup.Manifest.Coverage;
 import io.raftlog.tools.backup.Manifest.Group;
 import io.raftlog.tools.backup.Manifest.GroupOffset;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
+import io.raftlog.tools.backup.PartitionCopy.Outcome;
 import io.raftlog.tools.mirror.AccessCopy;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Span;
@@ -22,6 +24,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
@@ -38,7 +41,7 @@ import java.util.stream.Collectors;
 
 /**
  * Creates a backup of a running cluster. It copies the partitions up to their ends, takes a {@link Moment}, and copies the little
- * that was written until then. The moment comes last, so that compaction has no time to remove a record that it needs.
+ * that was written until then. The moment comes last, so that compaction and retention have no time to remove a record that it needs.
  *
  * <p>Confined to one thread, except that partitions are copied in parallel.
  */
@@ -53,7 +56,7 @@ public final class Backup {
 
     private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(10);
 
-    private static final int MAX_MOMENTS = 3;
+    private static final int MAX_MOMENTS = 5;
 
     private final RaftlogClient client;
     private final Copies copies;
@@ -64,10 +67,13 @@ public final class Backup {
     private final Map<PartitionId, Partition> finished = new ConcurrentHashMap<>();
     private final Map<PartitionId, PartitionCopy> started = new ConcurrentHashMap<>();
     private final Set<Topic> deleted = ConcurrentHashMap.newKeySet();
+    private final Set<String> otherHistories = ConcurrentHashMap.newKeySet();
+
     /** See {@link GroupOffset#jobs}; by queue. */
     private final Map<String, Map<PartitionId, String>> jobs = new HashMap<>();
 
     private List<Topic> topics = List.of();
+    private List<String> shortfalls = List.of("it was not finished");
     private long lastCheckpointNanos = System.nanoTime();
 
     private Backup(
@@ -82,7 +88,7 @@ public final class Backup {
 
     /**
      * Makes a backup in a store. If the backup fails, the next backup resumes it. It lacks
-     * the topics and groups that the client may not describe.
+     * the topics and groups that the client may not describe. The caller must report its {@link Manifest#shortfalls}.
      *
      * @param topics the names of the topics to back up; empty for all topics
      * @param withAccess whether a backup of all topics includes users, ACLs and quotas
@@ -90,10 +96,21 @@ public final class Backup {
     public static StoredBackup of(
             RaftlogClient client, BackupStore store, Set<String> topics, boolean withAccess, Listener listener)
             throws Exception {
+        return of(client, store, topics, withAccess, listener, InstantSource.system());
+    }
+
+    static StoredBackup of(
+            RaftlogClient client,
+            BackupStore store,
+            Set<String> topics,
+            boolean withAccess,
+            Listener listener,
+            InstantSource clock)
+            throws Exception {
         Optional<AccessCopy> access = withAccess && topics.isEmpty()
                 ? Optional.of(AccessCopy.of(client.admin().security()))
                 : Optional.empty();
-        Instant now = Instant.now();
+        Instant now = clock.instant();
         try (NewBackup target = store.begin(now, topics)) {
             return new Backup(client, target, now, topics, listener).run(access);
         }
@@ -114,6 +131,19 @@ public final class Backup {
         }));
         Workers.run(tasks);
         refusals.throwIfAny("the backup " + backup.location() + " cannot be restored as a whole");
+        requireNoShortfall(backup);
+    }
+
+    /** Throws if the backup may lack records that were readable at its moment. */
+    public static void requireNoShortfall(StoredBackup backup) {
+        List<String> shortfalls = backup.manifest().shortfalls();
+        if (!shortfalls.isEmpty()) {
+            throw CommandFailure.of(
+                    ErrorCode.CHECK_FAILED,
+                    "the backup " + backup.location() + " may lack records: " + String.join("; ", shortfalls),
+                    "it can be restored, but displaces no other backup",
+                    "make another one, with a higher --max-rate or at a quieter time");
+        }
     }
 
     private static void verify(PartitionFiles files, RecordFile file, Refusals refusals, IntConsumer onRead)
@@ -144,35 +174,35 @@ public final class Backup {
             throw e;
         }
         Manifest all = manifest(groups(moment), groupConfigs, access);
-        Manifest manifest = selectedTopics.isEmpty() ? all : all.only(selectedTopics);
-        for (Topic topic : deleted) {
-            if (manifest.topics().stream().noneMatch(kept -> kept.name().equals(topic.name()))) {
-                target.remove(topic);
-            }
-        }
-        return target.complete(manifest);
+        return target.complete(selectedTopics.isEmpty() ? all : all.only(selectedTopics));
     }
 
-    /** Takes another moment while compaction has passed the last one. Each leaves less to copy. */
+    /** Takes another moment while records of the last one are deleted before they are copied. Each leaves less to copy. */
     private Moment copyToMoment() throws Exception {
         for (int attempt = 1; ; attempt++) {
             exportQueues();
             Moment moment = Moment.take(client.admin(), selectedTopics);
-            Set<PartitionId> withGaps = copyAll(moment.topics(), moment.ends());
+            Map<PartitionId, Outcome> outcomes = copyAll(moment.topics(), moment.ends());
             List<String> overtaken = new ArrayList<>();
             for (Topic topic : topics) {
-                if (topic.compacted() && !deleted.contains(topic) && isCompactedBeyond(topic, moment, withGaps)) {
-                    overtaken.add(topic.name());
+                if (deleted.contains(topic)) {
+                    overtaken.add(topic.name() + " was deleted before it was copied");
+                } else if (has(topic, outcomes, Outcome.OVERTAKEN)) {
+                    overtaken.add(topic.name() + " deleted records faster than they were copied");
+                } else if (topic.compacted() && isCompactedBeyond(topic, moment, outcomes)) {
+                    overtaken.add(topic.name() + " was compacted faster than it was copied");
                 }
             }
             if (overtaken.isEmpty() || attempt == MAX_MOMENTS) {
-                overtaken.forEach(
-                        topic -> listener.warn(
-                                topic
-                                        + " is compacted, and written faster than it is copied: the backup may lack keys that were written meanwhile; raise --max-rate"));
+                shortfalls = overtaken;
                 return moment;
             }
         }
+    }
+
+    private static boolean has(Topic topic, Map<PartitionId, Outcome> outcomes, Outcome outcome) {
+        return topic.partitions().stream()
+                .anyMatch(each -> outcomes.get(new PartitionId(topic.id(), each.partition())) == outcome);
     }
 
     /** Reads the states of the queues. They come before the moment, so that no job is finished whose output the backup lacks. */
@@ -205,8 +235,8 @@ public final class Backup {
     }
 
     /** Whether a record that the moment lacks may have replaced one that it needs. */
-    private boolean isCompactedBeyond(Topic topic, Moment moment, Set<PartitionId> withGaps) throws Exception {
-        if (withGaps.stream().noneMatch(id -> id.topicId().equals(topic.id()))) {
+    private boolean isCompactedBeyond(Topic topic, Moment moment, Map<PartitionId, Outcome> outcomes) throws Exception {
+        if (!has(topic, outcomes, Outcome.WITH_GAPS)) {
             return false;
         }
         return Workers.await(client.admin().compaction(topic.name())).replicas().stream()
@@ -214,7 +244,7 @@ public final class Backup {
                     var id = new PartitionId(topic.id(), replica.partition());
                     Copies.End end = moment.ends().get(id);
                     return end != null
-                            && withGaps.contains(id)
+                            && outcomes.get(id) == Outcome.WITH_GAPS
                             && replica.firstDirtyOffset()
                                     > end.openTransactions().values().stream().reduce(end.offset(), Math::min);
                 });
@@ -224,33 +254,29 @@ public final class Backup {
      * Copies the partitions of these topics, which replace the earlier ones.
      *
      * @param ends where each partition ends in the backup; by default at its current end
-     * @return the partitions in which offsets were without a record
      */
-    private Set<PartitionId> copyAll(List<io.raftlog.client.admin.Topic> current, Map<PartitionId, Copies.End> ends)
-            throws Exception {
+    private Map<PartitionId, Outcome> copyAll(
+            List<io.raftlog.client.admin.Topic> current, Map<PartitionId, Copies.End> ends) throws Exception {
         Set<UUID> ids = current.stream().map(io.raftlog.client.admin.Topic::id).collect(Collectors.toSet());
         for (Topic topic : topics) {
             if (!ids.contains(topic.id())) {
                 leaveOut(topic);
-                target.remove(topic);
             }
         }
         topics = current.stream().map(Backup::withoutRecords).toList();
-        Set<PartitionId> withGaps = ConcurrentHashMap.newKeySet();
+        Map<PartitionId, Outcome> outcomes = new ConcurrentHashMap<>();
         List<Callable<Void>> tasks = new ArrayList<>();
         for (Topic topic : topics) {
             for (Partition partition : topic.partitions()) {
                 var id = new PartitionId(topic.id(), partition.partition());
                 tasks.add(() -> {
-                    if (copy(topic, id, Optional.ofNullable(ends.get(id)))) {
-                        withGaps.add(id);
-                    }
+                    outcomes.put(id, copy(topic, id, Optional.ofNullable(ends.get(id))));
                     return null;
                 });
             }
         }
         Workers.run(tasks);
-        return withGaps;
+        return outcomes;
     }
 
     private static Topic withoutRecords(io.raftlog.client.admin.Topic topic) {
@@ -266,23 +292,21 @@ public final class Backup {
                 topic.effectiveConfigs().getOrDefault("cleanup.policy", "").contains("compact"),
                 configsOf(topic),
                 topic.partitions().stream()
-                        .map(partition -> new Partition(partition.partition(), 0, 0, List.of(), List.of()))
+                        .map(partition -> Partition.of(partition.partition(), 0, 0, List.of()))
                         .toList());
     }
 
-    /** Returns the result of {@link PartitionCopy#copyTo}. */
-    private boolean copy(Topic topic, PartitionId id, Optional<Copies.End> end) throws Exception {
+    private Outcome copy(Topic topic, PartitionId id, Optional<Copies.End> end) throws Exception {
         try {
             PartitionCopy copy = started.get(id);
             if (copy != null) {
                 return copy.copyTo(end.isPresent() ? end.get() : Workers.await(copies.end(id)));
             }
-            NewBackup.PartitionWriter writer = target.writer(topic, id.partition());
-            copy = new PartitionCopy(copies, id, topic.name() + "/" + id.partition(), writer, listener, files -> {
+            copy = new PartitionCopy(copies, topic, id.partition(), target, listener, files -> {
                 finished.put(id, files);
                 maybeCheckpoint();
             });
-            long current = copy.begin();
+            long current = copy.begin(earlier -> noteOtherHistory(earlier, topic, id));
             started.put(id, copy);
             return copy.copyTo(end.orElse(new Copies.End(current, Map.of())));
         } catch (RaftlogException e) {
@@ -290,7 +314,14 @@ public final class Backup {
                 throw e;
             }
             leaveOut(topic);
-            return false;
+            return Outcome.CONTIGUOUS;
+        }
+    }
+
+    private void noteOtherHistory(StoredBackup earlier, Topic topic, PartitionId id) {
+        if (earlier.entry().complete() && otherHistories.add(earlier.entry().name())) {
+            listener.warn(earlier.location() + " has another history of " + topic.name() + "/" + id.partition()
+                    + " than the cluster, as after a rollback or from a clone");
         }
     }
 
@@ -327,7 +358,8 @@ public final class Backup {
                 groups,
                 groupConfigs,
                 access,
-                selectedTopics);
+                selectedTopics,
+                Optional.of(new Coverage(shortfalls, otherHistories)));
     }
 
     private List<Group> groups(Moment moment) {

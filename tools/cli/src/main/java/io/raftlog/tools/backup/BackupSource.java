@@ -211,9 +211,7 @@ record BackupSource(StoredBackup backup, int maxReplicas) implements Source {
         Cursor(PartitionFiles stored, Manifest.Partition partition, long offset) {
             this.partition = partition;
             this.next = offset;
-            partition.files().stream()
-                    .filter(file -> file.end() > offset)
-                    .forEach(file -> files.add(stored.reader(file)));
+            partition.filesFrom(offset).forEach(file -> files.add(stored.reader(file)));
         }
 
         /** Returns the next spans; none while it skips the batches before its offset. */

@@ -9,16 +9,20 @@ import io.raftlog.record.RecordBatches;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.OpenTransaction;
 import io.raftlog.tools.backup.Manifest.Partition;
+import io.raftlog.tools.backup.Manifest.Topic;
+import io.raftlog.tools.backup.Witnesses.Witness;
 import io.raftlog.tools.mirror.Workers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies the records of one partition into files: first up to its current end, and then up to the backup's {@link Moment}.
+ * Copies the records of one partition into files: first up to its current end, and then up to the backup's {@link Moment}. Its files always
+ * have all records of one history from {@code first} to {@code next}.
  *
  * <p>Confined to one thread at a time.
  */
@@ -28,54 +32,166 @@ final class PartitionCopy {
         void reached(Partition partition) throws IOException;
     }
 
+    /** What a copy has found between its two ends. */
+    enum Outcome {
+        /** Each offset had a record. */
+        CONTIGUOUS,
+        /** Offsets were without a record, so compaction may have replaced it with a later one. */
+        WITH_GAPS,
+        /** Retention or a trim has deleted records before they were read. */
+        OVERTAKEN
+    }
+
     /** The number of consecutive empty reads after which a warning is printed. Each such read takes half a second. */
     private static final int EMPTY_READS_BEFORE_WARNING = 10;
 
+    private static final int WITNESS_READ_BYTES = 16 << 10;
+
     private final Copies copies;
+    private final Topic topic;
     private final PartitionId id;
-    private final String name;
-    private final NewBackup.PartitionWriter target;
+    private final NewBackup backup;
+    private final Storage.PartitionWriter target;
     private final Backup.Listener listener;
     private final Progress progress;
     private final List<RecordFile> files = new ArrayList<>();
+    private Witnesses witnesses = new Witnesses(List.of(), 0);
     private @Nullable RecordFileWriter writer;
     private long first;
     private long next;
     private long records;
+    private boolean overtaken;
     private List<OpenTransaction> open = new ArrayList<>();
 
-    /** @param name the partition name to use in messages */
+    /** The end of the last {@link #copyTo}; -1 before the first. */
+    private long reached = -1;
+
+    private int leaderEpoch = RecordBatch.NO_LEADER_EPOCH;
+
     PartitionCopy(
-            Copies copies,
-            PartitionId id,
-            String name,
-            NewBackup.PartitionWriter target,
-            Backup.Listener listener,
-            Progress progress) {
+            Copies copies, Topic topic, int partition, NewBackup backup, Backup.Listener listener, Progress progress)
+            throws IOException {
         this.copies = copies;
-        this.id = id;
-        this.name = name;
-        this.target = target;
+        this.topic = topic;
+        this.id = new PartitionId(topic.id(), partition);
+        this.backup = backup;
+        this.target = backup.writer(topic, partition);
         this.listener = listener;
         this.progress = progress;
     }
 
-    /** Takes over the files of an earlier backup, and returns the partition's end offset. */
-    long begin() throws Exception {
-        first = Workers.await(copies.firstOffset(id));
+    /**
+     * Shares the files of an earlier backup, and returns the partition's end offset.
+     *
+     * @param otherHistories gets the earlier backups that the log does not continue
+     */
+    long begin(Consumer<StoredBackup> otherHistories) throws Exception {
+        startAt(logStartOffset());
         long end = Workers.await(copies.endOffset(id));
-        files.addAll(target.reuse(first));
-        removeDiverged(end);
-        next = files.isEmpty() ? first : files.getLast().end();
+        for (StoredBackup earlier : backup.predecessors()) {
+            Topic known = earlier.manifest().topic(topic.id()).orElse(null);
+            if (known == null || known.partitions().size() <= id.partition()) {
+                continue;
+            }
+            Partition partition = known.partitions().get(id.partition());
+            // A key may have been deleted since, and its tombstone compacted away. An old file would resurrect that
+            // key.
+            boolean shareable = !known.compacted() && !topic.compacted();
+            if (partition.end() > end || (shareable && !allHold(partition.witnesses()))) {
+                otherHistories.accept(earlier);
+            } else if (shareable && share(earlier, partition)) {
+                break;
+            }
+        }
         return end;
     }
 
-    /**
-     * Copies the records up to an end, and waits for the transactions that are open there.
-     *
-     * @return whether offsets were without a record, so that compaction may have replaced it with a later one
-     */
-    boolean copyTo(Copies.End end) throws Exception {
+    private void startAt(long logStartOffset) {
+        files.clear();
+        first = logStartOffset;
+        next = logStartOffset;
+        witnesses = new Witnesses(List.of(), logStartOffset);
+        overtaken |= logStartOffset > 0;
+    }
+
+    /** Returns whether it has shared a file. */
+    private boolean share(StoredBackup earlier, Partition partition) throws Exception {
+        if (partition.files().stream().noneMatch(file -> file.bytes() >= backup.minSharedBytes())) {
+            return false;
+        }
+        // A witness that was deleted during the check proves nothing.
+        startAt(logStartOffset());
+        if (partition.first() > first) {
+            return false;
+        }
+        for (RecordFile file : partition.filesFrom(first)) {
+            if (file.bytes() < backup.minSharedBytes()
+                    || !isStored(earlier, file)
+                    || !target.share(earlier.entry(), file)) {
+                break;
+            }
+            files.add(file);
+            next = file.end();
+        }
+        if (files.isEmpty()) {
+            return false;
+        }
+        witnesses = new Witnesses(partition.witnesses(), next);
+        return true;
+    }
+
+    private boolean isStored(StoredBackup earlier, RecordFile file) throws IOException {
+        try {
+            return earlier.files(topic, id.partition()).bytesOf(file).equals(OptionalLong.of(file.bytes()));
+        } catch (CommandFailure _) {
+            return false;
+        }
+    }
+
+    private boolean allHold(List<Witness> all) throws Exception {
+        for (Witness witness : all.reversed()) {
+            if (!holds(witness)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Whether the log has the batch of a witness, or begins after it. */
+    private boolean holds(Witness witness) throws Exception {
+        for (long offset = Math.max(first, witness.from()); offset < witness.end(); ) {
+            ByteBuffer read;
+            try {
+                read = Workers.await(copies.read(id, offset, WITNESS_READ_BYTES));
+            } catch (RaftlogException e) {
+                if (e.code() != ErrorCode.OFFSET_OUT_OF_RANGE) {
+                    throw e;
+                }
+                long logStartOffset = logStartOffset();
+                if (logStartOffset <= offset) {
+                    return false;
+                }
+                offset = logStartOffset;
+                continue;
+            }
+            if (!read.hasRemaining()) {
+                return false;
+            }
+            for (RecordBatch batch : RecordBatches.in(read)) {
+                if (batch.count() > 0 || batch.nextOffset() >= witness.end()) {
+                    return witness.is(batch);
+                }
+                offset = batch.nextOffset();
+            }
+        }
+        return true;
+    }
+
+    /** Copies the records up to an end, and waits for the transactions that are open there. */
+    Outcome copyTo(Copies.End end) throws Exception {
+        if (reached >= 0) {
+            requireSameHistory(end.offset() >= reached && logStartOffset() >= first && lastBatchHolds());
+        }
         open = new ArrayList<>();
         end.openTransactions()
                 .forEach((producerId, firstOffset) -> open.add(new OpenTransaction(producerId, firstOffset, 0)));
@@ -84,42 +200,30 @@ final class PartitionCopy {
             readTo(end.offset());
             finishFile();
         } finally {
-            if (writer != null) {
-                writer.discard();
-                writer = null;
-            }
+            discardFile();
         }
-        return next - records > missingBefore;
+        reached = end.offset();
+        Outcome outcome =
+                overtaken ? Outcome.OVERTAKEN : next - records > missingBefore ? Outcome.WITH_GAPS : Outcome.CONTIGUOUS;
+        overtaken = false;
+        return outcome;
     }
 
-    /**
-     * Removes the files that were taken over from an earlier backup but do not match the partition's log. Such files
-     * exist if a recovery from a lost majority has truncated the log. A batch includes its offset and leader epoch, so
-     * if one batch matches, all earlier ones do (Raft §5.3), and the search stops there.
-     */
-    private void removeDiverged(long end) throws Exception {
-        while (!files.isEmpty()) {
-            RecordFile last = files.getLast();
-            if (last.end() <= end && matchesPartition(last)) {
-                return;
-            }
-            target.remove(last.first());
-            files.remove(last);
+    private boolean lastBatchHolds() throws Exception {
+        List<Witness> all = witnesses.list();
+        return topic.compacted() || all.isEmpty() || holds(all.getLast());
+    }
+
+    private void requireSameHistory(boolean same) {
+        if (!same) {
+            throw CommandFailure.failed(
+                    "no backup was made, because the log of " + this + " was rolled back or cut meanwhile",
+                    "run the command again");
         }
     }
 
-    private boolean matchesPartition(RecordFile file) throws Exception {
-        try {
-            Iterator<RecordBatch> batches = RecordBatches.in(Workers.await(copies.read(id, file.end() - 1)))
-                    .iterator();
-            return batches.hasNext() && file.endsWith(target, batches.next());
-        } catch (RaftlogException e) {
-            if (e.code() != ErrorCode.OFFSET_OUT_OF_RANGE) {
-                throw e;
-            }
-            // Retention has deleted the file's records since the copy began.
-            return false;
-        }
+    private long logStartOffset() throws Exception {
+        return Workers.await(copies.firstOffset(id));
     }
 
     private void readTo(long end) throws Exception {
@@ -130,7 +234,7 @@ final class PartitionCopy {
             listener.onRead(read.remaining());
             emptyReads = read.hasRemaining() ? 0 : emptyReads + 1;
             if (emptyReads == EMPTY_READS_BEFORE_WARNING) {
-                listener.warn(name + ": waiting for a transaction to end");
+                listener.warn(this + ": waiting for a transaction to end");
             }
         }
     }
@@ -139,38 +243,51 @@ final class PartitionCopy {
         try {
             return Workers.await(copies.read(id, next));
         } catch (RaftlogException e) {
-            long logStartOffset = e.code() == ErrorCode.OFFSET_OUT_OF_RANGE ? Workers.await(copies.firstOffset(id)) : 0;
-            if (logStartOffset <= next) {
+            if (e.code() != ErrorCode.OFFSET_OUT_OF_RANGE) {
                 throw e;
             }
-            // Retention has deleted the records at this offset since the copy began.
-            next = logStartOffset;
+            long logStartOffset = logStartOffset();
+            requireSameHistory(logStartOffset > next);
+            // With the files so far, the copy would have a hole that a later backup could inherit.
+            discardFile();
+            open.replaceAll(each -> new OpenTransaction(each.producerId(), each.firstOffset(), 0));
+            startAt(logStartOffset);
             return ByteBuffer.allocate(0);
         }
     }
 
-    private void write(ByteBuffer read, long end) throws IOException {
+    private void write(ByteBuffer read, long end) throws Exception {
         for (RecordBatch batch : RecordBatches.in(read)) {
             if (!batch.crcMatches()) {
                 throw CommandFailure.of(
-                        ErrorCode.CORRUPT_BATCH, name + ": the leader sent " + batch + " with a wrong checksum");
+                        ErrorCode.CORRUPT_BATCH, this + ": the leader sent " + batch + " with a wrong checksum");
             }
             if (batch.nextOffset() > next && batch.baseOffset() < end) {
                 // An empty batch is not written to the backup. It only advances the offset.
                 if (batch.count() > 0) {
-                    fileFor(batch).write(batch);
-                    records += batch.count();
-                    open.replaceAll(each -> each.includes(batch)
-                            ? new OpenTransaction(each.producerId(), each.firstOffset(), each.records() + batch.count())
-                            : each);
+                    append(batch);
                 }
                 next = batch.count() > 0 ? batch.nextOffset() : Math.min(end, batch.nextOffset());
             }
         }
     }
 
+    private void append(RecordBatch batch) throws Exception {
+        // A log that is rolled back or cut continues in another leader epoch.
+        if (batch.leaderEpoch() != leaderEpoch) {
+            requireSameHistory(lastBatchHolds());
+            leaderEpoch = batch.leaderEpoch();
+        }
+        fileFor(batch).write(batch);
+        witnesses.add(batch);
+        records += batch.count();
+        open.replaceAll(each -> each.includes(batch)
+                ? new OpenTransaction(each.producerId(), each.firstOffset(), each.records() + batch.count())
+                : each);
+    }
+
     private RecordFileWriter fileFor(RecordBatch batch) throws IOException {
-        if (writer != null && writer.bytes() + batch.sizeInBytes() > target.maxFileBytes()) {
+        if (writer != null && writer.bytes() + batch.sizeInBytes() > backup.maxFileBytes()) {
             finishFile();
         }
         RecordFileWriter file = writer == null ? new RecordFileWriter(target, batch.baseOffset()) : writer;
@@ -184,6 +301,18 @@ final class PartitionCopy {
             writer.close();
             writer = null;
         }
-        progress.reached(new Partition(id.partition(), first, next, files, open));
+        progress.reached(new Partition(id.partition(), first, next, files, open, witnesses.list()));
+    }
+
+    private void discardFile() throws IOException {
+        if (writer != null) {
+            writer.discard();
+            writer = null;
+        }
+    }
+
+    @Override
+    public String toString() {
+        return topic.name() + "/" + id.partition();
     }
 }

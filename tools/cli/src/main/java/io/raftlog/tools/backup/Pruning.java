@@ -1,107 +1,293 @@
 package io.raftlog.tools.backup;
 
-import io.raftlog.model.PartitionId;
+import io.raftlog.record.RecordBatch;
+import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import io.raftlog.tools.mirror.Workers;
+import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Deque;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/** Deletes the backups that a new one displaces, after verifying what takes their place. */
+/**
+ * Deletes old backups, each only if a kept one succeeds it. A <i>successor</i> has its records, except those that the cluster has deleted, and
+ * all files that the two do not share were read back. So if the old backup could be restored, then its successor can.
+ *
+ * <p>The oldest kept backup is tried first. It shares most, so the cost follows what was written between two backups.
+ */
 public final class Pruning {
-    private Pruning() {}
+    private final StoredBackup newest;
+    private final Consumer<String> log;
 
-    /**
-     * Deletes all but the newest backups, and spares those that a restore reads. Throws, and deletes nothing, if the new backup lacks a file,
-     * or if one that replaces an older file is damaged.
-     *
-     * @param kept the number of backups to keep, including the new one
-     * @param log gets each backup that is deleted or spared
-     */
-    public static void prune(BackupStore store, StoredBackup newest, int kept, Consumer<String> log) throws Exception {
-        List<StoredBackup> obsolete = obsolete(store, newest, kept, log);
-        readReplacements(newest, obsolete);
-        List<StoredBackup> unused = new ArrayList<>();
-        for (StoredBackup backup : obsolete) {
-            if (store.isPinned(backup)) {
-                log.accept("kept " + backup.location() + " for now, because a restore has been reading it");
-            } else {
-                unused.add(backup);
-            }
-        }
-        var deferred = store.delete(unused);
-        unused.forEach(backup -> log.accept("deleted " + backup.location()));
-        deferred.ifPresent(reason -> log.accept("unused files stay until a later backup with --keep: " + reason));
+    /** The {@linkplain PartitionFiles#fileKey keys} of the files that were read back. */
+    private final Set<Object> intact = ConcurrentHashMap.newKeySet();
+
+    private Pruning(StoredBackup newest, Consumer<String> log) {
+        this.newest = newest;
+        this.log = log;
     }
 
     /**
-     * Returns the backups that a new one makes obsolete, after checking that it has all its files. Only older backups of the same cluster and
-     * the same scope count, so that a backup of one topic, or one without users, displaces no complete one.
+     * Deletes all but the newest backups, and spares those that a restore reads or that have no successor. Throws, and deletes nothing, if
+     * the new backup is needed as a successor and is damaged.
      *
-     * @param kept the number of backups to keep, including the new one
-     * @param warnings gets the backups that are spared
+     * @param keep the number of backups to keep, including the new one
+     * @param log gets each backup that is deleted or spared
      */
-    static List<StoredBackup> obsolete(BackupStore store, StoredBackup newest, int kept, Consumer<String> warnings)
-            throws IOException {
+    public static void prune(BackupStore store, StoredBackup newest, int keep, Consumer<String> log) throws Exception {
         newest.requireFiles();
-        Manifest successor = newest.manifest();
-        Set<UUID> topicIds = successor.topics().stream().map(Topic::id).collect(Collectors.toSet());
-        List<StoredBackup> older = new ArrayList<>();
+        var pruning = new Pruning(newest, log);
+        List<StoredBackup> series = pruning.seriesIn(store);
+        List<StoredBackup> kept = new ArrayList<>(series.subList(0, Math.min(keep, series.size())));
+        List<StoredBackup> obsolete = new ArrayList<>();
+        for (StoredBackup old : series.subList(kept.size(), series.size())) {
+            if (pruning.hasSuccessor(old, kept)) {
+                obsolete.add(old);
+            } else {
+                pruning.spare(old, "no newer backup has all its records, as after a rollback or beside a clone");
+            }
+        }
+        Storage storage = store.storage();
+        for (StoredBackup old : obsolete) {
+            if (storage.isPinned(old.entry())) {
+                log.accept("kept " + old.location() + " for now, because a restore has been reading it");
+            } else {
+                storage.delete(old.entry());
+                log.accept("deleted " + old.location());
+            }
+        }
+        storage.deleteUnusedFiles(newest.entry())
+                .ifPresent(reason -> log.accept("unused files stay until a later backup with --keep: " + reason));
+    }
+
+    /**
+     * Returns the new backup and the older ones that count with it, newest first. They have the same cluster and the same scope, so that a
+     * backup of one topic, or one without users, displaces no complete one.
+     */
+    private List<StoredBackup> seriesIn(BackupStore store) throws IOException {
+        Manifest own = newest.manifest();
+        List<StoredBackup> series = new ArrayList<>(List.of(newest));
         for (StoredBackup backup : store.list()) {
             Manifest other = backup.manifest();
-            if (!other.begun().isBefore(successor.begun())
-                    || !other.clusterId().equals(successor.clusterId())
-                    || !other.selection().equals(successor.selection())
-                    || other.access().isPresent() != successor.access().isPresent()) {
+            if (!other.begun().isBefore(own.begun())
+                    || !other.clusterId().equals(own.clusterId())
+                    || !other.selection().equals(own.selection())
+                    || other.access().isPresent() != own.access().isPresent()) {
                 continue;
             }
             // The replacement of a lost cluster often has its id, but never the ids of its topics.
             if (other.topics().isEmpty()
-                    || other.topics().stream().map(Topic::id).anyMatch(topicIds::contains)) {
-                older.add(backup);
+                    || other.topics().stream()
+                            .anyMatch(topic -> own.topic(topic.id()).isPresent())) {
+                series.add(backup);
             } else {
-                warnings.accept("kept " + backup.location()
-                        + ", because the cluster has none of its topics; delete it yourself once it is not needed");
+                spare(backup, "the cluster has none of its topics");
             }
         }
-        return older.stream().skip(kept - 1L).toList();
+        return series;
     }
 
-    /**
-     * Reads the files of the new backup that replace files of obsolete ones. Shared files stay in any case, and no obsolete backup has the
-     * records of later files. So the cost follows what was copied again, and not the size of the backup.
-     */
-    private static void readReplacements(StoredBackup newest, List<StoredBackup> obsolete) throws Exception {
-        Map<Object, Callable<Void>> reads = new LinkedHashMap<>();
-        // Each backup is compared by itself: a file that one of them shares may replace a file of another.
-        for (StoredBackup backup : obsolete) {
-            Map<PartitionId, Long> oldEnds = new HashMap<>();
-            Set<Object> oldFiles = new HashSet<>();
-            backup.forEachFile((topic, partition, files, file) -> {
-                oldEnds.merge(new PartitionId(topic.id(), partition), file.end(), Math::max);
-                oldFiles.add(files.fileKey(file));
-            });
-            newest.forEachFile((topic, partition, files, file) -> {
-                Long oldEnd = oldEnds.get(new PartitionId(topic.id(), partition));
-                Object key = files.fileKey(file);
-                // Compaction replaces a value by one at any later offset.
-                if (oldEnd != null && (topic.compacted() || file.first() < oldEnd) && !oldFiles.contains(key)) {
-                    reads.put(key, () -> {
-                        file.read(files, batch -> {});
-                        return null;
-                    });
+    private void spare(StoredBackup backup, String reason) {
+        log.accept("kept " + backup.location() + ", because " + reason + "; delete it yourself once it is not needed");
+    }
+
+    /** @param kept newest first; those that turn out to be damaged are removed */
+    private boolean hasSuccessor(StoredBackup old, List<StoredBackup> kept) throws Exception {
+        for (StoredBackup candidate : List.copyOf(kept.reversed())) {
+            try {
+                if (succeeds(candidate, old)) {
+                    return true;
                 }
-            });
+            } catch (CommandFailure | NoSuchFileException damaged) {
+                if (candidate.equals(newest)) {
+                    throw damaged;
+                }
+                log.accept(candidate.location() + " cannot be restored: " + damaged.getMessage());
+                kept.remove(candidate);
+            }
         }
-        Workers.run(List.copyOf(reads.values()));
+        return false;
+    }
+
+    /** Throws if the candidate is damaged. */
+    private boolean succeeds(StoredBackup candidate, StoredBackup old) throws Exception {
+        if (!candidate.manifest().shortfalls().isEmpty() || !spansOffsets(candidate.manifest(), old.manifest())) {
+            return false;
+        }
+        candidate.requireFiles();
+        var continues = new AtomicBoolean(true);
+        List<Callable<Void>> comparisons = new ArrayList<>();
+        for (Topic topic : old.manifest().topics()) {
+            for (int partition = 0; partition < topic.partitions().size(); partition++) {
+                int number = partition;
+                candidate
+                        .manifest()
+                        .topic(topic.id())
+                        .ifPresent(later -> comparisons.add(() -> {
+                            if (continues.get() && !hasBatches(candidate, later, old, topic, number)) {
+                                continues.set(false);
+                            }
+                            return null;
+                        }));
+            }
+        }
+        Workers.run(comparisons);
+        if (continues.get()) {
+            readUnshared(candidate, old);
+        }
+        return continues.get();
+    }
+
+    /** Whether a candidate spans the offsets of an old backup, except those that are deleted as of the newest one. */
+    private boolean spansOffsets(Manifest candidate, Manifest old) {
+        for (Topic topic : old.topics()) {
+            Optional<Topic> current = newest.manifest().topic(topic.id());
+            Optional<Topic> later = candidate.topic(topic.id());
+            if (current.isEmpty() && later.isEmpty()) {
+                continue;
+            }
+            for (Partition earlier : topic.partitions()) {
+                long needed = current.flatMap(it -> it.partition(earlier.partition()))
+                        .map(it -> Math.max(it.first(), earlier.first()))
+                        .orElse(Long.MAX_VALUE);
+                if (later.flatMap(it -> it.partition(earlier.partition()))
+                        .filter(it -> it.first() <= needed && it.end() >= earlier.end())
+                        .isEmpty()) {
+                    return false;
+                }
+            }
+        }
+        return true;
+    }
+
+    /** Whether the candidate has the batches of the old backup's partition. Only files that they do not share are read. */
+    private static boolean hasBatches(
+            StoredBackup candidate, Topic laterTopic, StoredBackup old, Topic oldTopic, int partition)
+            throws IOException {
+        Partition later = laterTopic.partitions().get(partition);
+        PartitionFiles laterFiles = candidate.files(laterTopic, partition);
+        PartitionFiles oldFiles = old.files(oldTopic, partition);
+        Set<Object> shared = new HashSet<>();
+        for (RecordFile file : later.files()) {
+            shared.add(laterFiles.fileKey(file));
+        }
+        List<RecordFile> unshared = new ArrayList<>();
+        for (RecordFile file : oldTopic.partitions().get(partition).filesFrom(later.first())) {
+            if (!shared.contains(oldFiles.fileKey(file))) {
+                unshared.add(file);
+            }
+        }
+        // Compaction removes records anywhere, so all that can be seen is another history, and that shows at the end.
+        boolean compacted = oldTopic.compacted() || laterTopic.compacted();
+        try (var laterBatches = new Batches(laterFiles, later.files())) {
+            for (RecordFile file :
+                    unshared.subList(compacted ? Math.max(0, unshared.size() - 1) : 0, unshared.size())) {
+                try (var oldBatches = new Batches(oldFiles, List.of(file))) {
+                    for (RecordBatch batch = oldBatches.intactFrom(later.first());
+                            batch != null;
+                            batch = oldBatches.intactFrom(batch.nextOffset())) {
+                        RecordBatch other = laterBatches.from(Math.max(later.first(), batch.baseOffset()));
+                        if (compacted
+                                ? !mayBeCompacted(batch, other)
+                                : other == null || !other.buffer().equals(batch.buffer())) {
+                            return false;
+                        }
+                    }
+                }
+            }
+        }
+        return true;
+    }
+
+    /** Whether compaction can explain that a log has {@code later} as its first batch from the offset of {@code earlier} on. */
+    private static boolean mayBeCompacted(RecordBatch earlier, @Nullable RecordBatch later) {
+        return later == null
+                || later.baseOffset() >= earlier.nextOffset()
+                || (later.leaderEpoch() == earlier.leaderEpoch()
+                        && later.producerId() == earlier.producerId()
+                        && (later.count() != earlier.count() || later.maxTimestamp() == earlier.maxTimestamp()));
+    }
+
+    private void readUnshared(StoredBackup candidate, StoredBackup old) throws Exception {
+        Set<Object> shared = new HashSet<>();
+        old.forEachFile((_, _, files, file) -> shared.add(files.fileKey(file)));
+        List<Callable<Void>> reads = new ArrayList<>();
+        candidate.forEachFile((_, _, files, file) -> {
+            Object key = files.fileKey(file);
+            if (!shared.contains(key) && !intact.contains(key)) {
+                reads.add(() -> {
+                    file.read(files, _ -> {});
+                    intact.add(key);
+                    return null;
+                });
+            }
+        });
+        Workers.run(reads);
+    }
+
+    /** Reads the batches of a partition at rising offsets, and opens only the files that have them. Confined to one thread. */
+    private static final class Batches implements Closeable {
+        private static final int READ_BYTES = 1 << 20;
+
+        private final PartitionFiles stored;
+        private final Deque<RecordFile> files;
+        private final Deque<RecordBatch> buffered = new ArrayDeque<>();
+        private @Nullable BatchReader reader;
+
+        Batches(PartitionFiles stored, List<RecordFile> files) {
+            this.stored = stored;
+            this.files = new ArrayDeque<>(files);
+        }
+
+        /** The first batch that ends after an offset; null if there is none. */
+        @Nullable
+        RecordBatch from(long offset) throws IOException {
+            while (!files.isEmpty() && files.element().end() <= offset) {
+                files.remove();
+                close();
+            }
+            while (!files.isEmpty()) {
+                if (buffered.isEmpty()) {
+                    BatchReader open = reader == null ? stored.reader(files.element()) : reader;
+                    reader = open;
+                    buffered.addAll(open.read(READ_BYTES));
+                } else if (buffered.element().nextOffset() > offset) {
+                    return buffered.element();
+                } else {
+                    buffered.remove();
+                }
+            }
+            return null;
+        }
+
+        /** Like {@link #from}, but damage ends the batches, because what a backup has lost is no reason to keep it. */
+        @Nullable
+        RecordBatch intactFrom(long offset) throws IOException {
+            try {
+                return from(offset);
+            } catch (CommandFailure | NoSuchFileException _) {
+                return null;
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            buffered.clear();
+            try (BatchReader open = reader) {
+                reader = null;
+            }
+        }
     }
 }

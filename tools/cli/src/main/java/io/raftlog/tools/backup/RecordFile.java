@@ -58,16 +58,6 @@ public record RecordFile(
         return new RecordFile(first, end, records, bytes, newest, crc32c, Optional.of(backup));
     }
 
-    /** Returns whether the last bytes of the file are exactly this batch. */
-    boolean endsWith(PartitionFiles files, RecordBatch batch) throws IOException {
-        if (bytes < batch.sizeInBytes()) {
-            return false;
-        }
-        try (InputStream in = files.open(this, bytes - batch.sizeInBytes())) {
-            return ByteBuffer.wrap(in.readNBytes(batch.sizeInBytes())).equals(batch.buffer());
-        }
-    }
-
     /** Passes each batch to the sink; see {@link Reader#read}. */
     void read(PartitionFiles files, Sink sink) throws Exception {
         try (Reader reader = new Reader(files)) {

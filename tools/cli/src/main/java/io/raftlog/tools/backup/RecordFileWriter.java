@@ -17,7 +17,7 @@ import java.util.zip.CheckedOutputStream;
  */
 final class RecordFileWriter implements AutoCloseable {
     private final long first;
-    private final NewBackup.PartitionWriter target;
+    private final Storage.PartitionWriter target;
     private final FileChannel file;
     private final CRC32C crc = new CRC32C();
     private final OutputStream out;
@@ -31,7 +31,7 @@ final class RecordFileWriter implements AutoCloseable {
      *
      * @param first the base offset of the first batch that will be written
      */
-    RecordFileWriter(NewBackup.PartitionWriter target, long first) throws IOException {
+    RecordFileWriter(Storage.PartitionWriter target, long first) throws IOException {
         this.first = first;
         this.end = first;
         this.target = target;
@@ -63,7 +63,7 @@ final class RecordFileWriter implements AutoCloseable {
     /** Closes and deletes an unfinished file, which may have filled the disk. */
     void discard() throws IOException {
         close();
-        target.remove(first);
+        target.discard(first);
     }
 
     @Override

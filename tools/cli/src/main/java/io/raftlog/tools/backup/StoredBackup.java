@@ -4,26 +4,42 @@ import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
-/** A complete backup in a {@link BackupStore}. Immutable. Its files can be read until the store is closed. */
+/** A backup in a {@link BackupStore}. Immutable. Its files can be read until the store is closed. */
 public final class StoredBackup {
     private final String location;
     private final String id;
     private final Manifest manifest;
     private final BiFunction<Topic, Integer, PartitionFiles> files;
 
-    StoredBackup(String location, Manifest manifest, BiFunction<Topic, Integer, PartitionFiles> files) {
-        this(location, "backup-" + manifest.clusterId() + "-" + manifest.begun().toEpochMilli(), manifest, files);
-    }
+    /** Null for the history of tiered topics. */
+    private final Storage.@Nullable Entry entry;
 
-    StoredBackup(String location, String id, Manifest manifest, BiFunction<Topic, Integer, PartitionFiles> files) {
+    StoredBackup(
+            String location,
+            String id,
+            Manifest manifest,
+            BiFunction<Topic, Integer, PartitionFiles> files,
+            Storage.@Nullable Entry entry) {
         this.location = location;
         this.id = id;
         this.manifest = manifest;
         this.files = files;
+        this.entry = entry;
+    }
+
+    static StoredBackup of(Storage storage, Storage.Entry entry, Manifest manifest) {
+        String id = "backup-" + manifest.clusterId() + "-" + manifest.begun().toEpochMilli();
+        return new StoredBackup(storage.locationOf(entry), id, manifest, storage.files(entry), entry);
+    }
+
+    Storage.Entry entry() {
+        return Objects.requireNonNull(entry);
     }
 
     /** The path or URL by which commands take this backup. */
@@ -46,7 +62,7 @@ public final class StoredBackup {
 
     /** See {@link Manifest#only}. */
     StoredBackup only(Set<String> topics) {
-        return new StoredBackup(location, id, manifest.only(topics), files);
+        return new StoredBackup(location, id, manifest.only(topics), files, entry);
     }
 
     interface FileVisitor {

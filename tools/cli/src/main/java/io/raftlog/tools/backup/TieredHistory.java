@@ -120,8 +120,17 @@ public final class TieredHistory implements AutoCloseable {
                 // The id has no time, because the cluster may upload more before an interrupted restore is continued.
                 "tiered-" + selection.generation() + "-" + Integer.toHexString(ids.hashCode()),
                 new Manifest(
-                        Manifest.FORMAT, "tiered", newest, topics, List.of(), Map.of(), Optional.empty(), Set.of()),
-                (topic, partition) -> Objects.requireNonNull(partitions.get(new PartitionId(topic.id(), partition))));
+                        Manifest.FORMAT,
+                        "tiered",
+                        newest,
+                        topics,
+                        List.of(),
+                        Map.of(),
+                        Optional.empty(),
+                        Set.of(),
+                        Optional.of(Manifest.Coverage.FULL)),
+                (topic, partition) -> Objects.requireNonNull(partitions.get(new PartitionId(topic.id(), partition))),
+                null);
     }
 
     private Manifest.Topic choose(List<Catalog.Entry> namesakes, Selection selection, Consumer<String> notes)
@@ -196,7 +205,7 @@ public final class TieredHistory implements AutoCloseable {
         for (int number = 0; number < Math.max(newest.getPartitions(), Collections.max(found.keySet()) + 1); number++) {
             var id = new PartitionId(entry.topicId(), number);
             partitions.putIfAbsent(id, new SegmentObjects(new RemoteLog(bucket, id), RemoteSegments.NONE));
-            if (found.putIfAbsent(number, new Manifest.Partition(number, 0, 0, List.of(), List.of())) == null) {
+            if (found.putIfAbsent(number, Manifest.Partition.of(number, 0, 0, List.of())) == null) {
                 empty.add(number);
             }
         }
@@ -262,7 +271,7 @@ public final class TieredHistory implements AutoCloseable {
 
         /** The number of records is that of the offsets, which includes markers and aborted records. */
         Manifest.Partition describe(int number, long logStartOffset) {
-            return new Manifest.Partition(
+            return Manifest.Partition.of(
                     number,
                     logStartOffset,
                     Math.max(logStartOffset, segments.endOffset()),
@@ -275,8 +284,7 @@ public final class TieredHistory implements AutoCloseable {
                                     each.maxTimestamp(),
                                     0,
                                     Optional.empty()))
-                            .toList(),
-                    List.of());
+                            .toList());
         }
 
         private RemoteSegment segmentOf(RecordFile file) {

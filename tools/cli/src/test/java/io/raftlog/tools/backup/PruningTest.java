@@ -1,183 +1,161 @@
 package io.raftlog.tools.backup;
 
+import static io.raftlog.tools.backup.Archive.fileOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftlog.objectstore.DirectoryStore;
-import io.raftlog.record.CompressionCodec;
-import io.raftlog.record.RecordBatch;
-import io.raftlog.record.RecordBatchBuilder;
-import io.raftlog.tier.Slow;
-import io.raftlog.tools.backup.Manifest.Partition;
-import io.raftlog.tools.backup.Manifest.Topic;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
+import io.raftlog.tools.backup.Archive.Kind;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests what {@code --keep} verifies and spares, in both kinds of store. */
-@Slow("writes and prunes many backups")
+/** Tests what {@code --keep} verifies and spares. */
+@ParameterizedClass
+@EnumSource(Kind.class)
+@SuppressWarnings("NullAway.Init")
 class PruningTest {
-    enum Kind {
-        FOLDER,
-        BUCKET
+    @Parameter
+    private Kind kind;
+
+    private final ModelCluster cluster = new ModelCluster();
+    private Archive archive;
+
+    @BeforeEach
+    void open(@TempDir Path folder) {
+        archive = new Archive(kind, folder);
     }
 
-    private static final int VALUE_BYTES = 9 << 20;
-
-    @TempDir
-    private Path directory;
-
-    private Instant now = Instant.now();
-    private final List<String> log = new ArrayList<>();
-
+    /** The damaged file replaces the earlier backup's, follows it, or replaces the values of its keys. */
     @ParameterizedTest
-    @EnumSource
-    void aDamagedCopyDoesNotDisplaceAnIntactOne(Kind kind) throws Exception {
-        backUp(kind, false, 0, 1);
-        StoredBackup newest = backUp(kind, false, 0, 1);
-        damage(newest, 0);
+    @CsvSource({"false, 1, 0", "false, 8, 1", "true, 8, 1"})
+    void aDamagedBackupDoesNotDisplaceAnIntactOne(boolean compacted, int earlier, int damaged) throws Exception {
+        cluster.compacted = compacted;
+        archive.backUp(cluster.write(earlier));
+        archive.damage(fileOf(archive.backUp(cluster.write(2)), damaged));
 
-        assertThatThrownBy(() -> prune(kind)).hasMessageContaining("is damaged");
-        assertThat(open(kind).list()).hasSize(2);
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void aDamagedCopyThatLaterBackupsShareDoesNotEither(Kind kind) throws Exception {
-        backUp(kind, false, 0, 1);
-        damage(backUp(kind, false, 0, 2), 0);
-        backUp(kind, false, 0, 3);
-
-        assertThatThrownBy(() -> prune(kind)).hasMessageContaining("is damaged");
-        assertThat(open(kind).list()).hasSize(3);
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void aDamagedValueOfACompactedTopicDoesNotDisplaceOneAtAnEarlierOffset(Kind kind) throws Exception {
-        backUp(kind, true, 0, 1);
-        damage(backUp(kind, true, 5, 6), 0);
-
-        assertThatThrownBy(() -> prune(kind)).hasMessageContaining("is damaged");
-        assertThat(open(kind).list()).hasSize(2);
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void filesThatReplaceNothingAreNotRead(Kind kind) throws Exception {
-        backUp(kind, false, 0, 2);
-        StoredBackup newest = backUp(kind, false, 0, 3);
-        damage(newest, 0);
-        damage(newest, 1);
-
-        prune(kind);
-
-        assertThat(open(kind).list()).map(StoredBackup::location).containsExactly(newest.location());
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void aBackupIsKeptWhileARestoreReadsIt(Kind kind) throws Exception {
-        StoredBackup restored = backUp(kind, false, 0, 1);
-        StoredBackup unused = backUp(kind, false, 0, 1);
-        StoredBackup newest = backUp(kind, false, 0, 1);
-
-        try (BackupStore restoring = open(kind)) {
-            restoring.pin(restored, log::add);
-            prune(kind);
-
-            assertThat(log)
-                    .containsExactly(
-                            "kept " + restored.location() + " for now, because a restore has been reading it",
-                            "deleted " + unused.location());
-            Backup.verify(restoring.list().get(1), bytes -> {});
-        }
-        now = now.plus(BackupBucket.LEASE_DURATION).plusSeconds(3_600);
-        prune(kind);
-
-        assertThat(open(kind).list()).map(StoredBackup::location).containsExactly(newest.location());
-        assertThat(new DirectoryStore(directory).list("").keySet()).noneMatch(key -> key.endsWith(".pinned"));
+        assertThatThrownBy(() -> archive.prune(1)).hasMessageContaining("is damaged");
+        assertThat(archive.locations()).hasSize(2);
     }
 
     @Test
-    void aLongRestoreRenewsItsPin() throws Exception {
-        backUp(Kind.BUCKET, false, 0, 1);
-        BackupStore restoring = open(Kind.BUCKET);
-        StoredBackup backup = restoring.find();
-        restoring.pin(backup, log::add);
-        Files.setLastModifiedTime(pathOf(backup.location().replace(".json", ".pinned")), FileTime.fromMillis(0));
-        assertThat(open(Kind.BUCKET).isPinned(backup)).isFalse();
+    void aDamagedFileThatLaterBackupsShareDoesNotEither() throws Exception {
+        archive.backUp(cluster.write(1));
+        archive.damage(fileOf(archive.backUp(cluster.write(7)), 0));
+        archive.backUp(cluster.write(1));
 
-        now = now.plus(Duration.ofHours(2));
-        Backup.verify(backup, bytes -> {});
-
-        assertThat(open(Kind.BUCKET).isPinned(backup)).isTrue();
+        assertThatThrownBy(() -> archive.prune(2)).hasMessageContaining("is damaged");
+        assertThat(archive.locations()).hasSize(3);
     }
 
-    private BackupStore open(Kind kind) throws IOException {
-        return kind == Kind.FOLDER
-                ? new BackupFolder(directory)
-                : BackupBucket.at("s3://archive", url -> new DirectoryStore(directory), () -> now);
+    @Test
+    void aLaterBackupSucceedsInPlaceOfADamagedOne() throws Exception {
+        archive.backUp(cluster.write(1));
+        StoredBackup damaged = archive.backUp(cluster);
+        archive.damage(fileOf(damaged, 0));
+        StoredBackup newest = archive.backUp(cluster);
+
+        archive.prune(2);
+        assertThat(archive.locations()).containsExactly(newest.location(), damaged.location());
+        assertThat(archive.log.getFirst()).startsWith(damaged.location() + " cannot be restored");
+
+        archive.prune(1);
+        assertThat(archive.locations()).containsExactly(newest.location());
     }
 
-    private void prune(Kind kind) throws Exception {
-        try (BackupStore store = open(kind)) {
-            Pruning.prune(store, store.find(), 1, log::add);
+    @Test
+    void onlyTheFilesThatTheSuccessorAddsAreRead() throws Exception {
+        archive.backUp(cluster.write(8));
+        archive.backUp(cluster.write(8));
+        StoredBackup newest = archive.backUp(cluster.write(8));
+        archive.damage(fileOf(newest, 0));
+        archive.damage(fileOf(newest, 2));
+
+        archive.prune(2);
+
+        assertThat(archive.locations()).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 0", "false, 4", "false, 9", "true, 0", "true, 4", "true, 9"})
+    void aCloneDoesNotDisplaceItsOriginal(boolean compacted, int writtenByClone) throws Exception {
+        cluster.compacted = compacted;
+        StoredBackup common = archive.backUp(cluster.write(8));
+        ModelCluster clone = cluster.snapshot();
+        StoredBackup original = archive.backUp(cluster.write(4));
+        archive.backUp(clone.write(writtenByClone));
+
+        archive.prune(1);
+
+        assertThat(archive.locations()).contains(original.location()).doesNotContain(common.location());
+        assertThat(archive.log).anyMatch(line -> line.startsWith("kept " + original.location()));
+    }
+
+    @Test
+    void aBackupWithAHoleIsNoSuccessor() throws Exception {
+        StoredBackup good = archive.backUp(cluster.write(16));
+        cluster.start = 8;
+        archive.downgrade(archive.backUp(cluster), partition -> partition.put("first", 0));
+
+        archive.prune(1);
+
+        assertThat(archive.locations()).contains(good.location());
+    }
+
+    @Test
+    void whatTheClusterHasDeletedKeepsNoBackup() throws Exception {
+        cluster.compacted = true;
+        archive.backUp(cluster.write(10));
+        cluster.write(5).compact(offset -> offset % 2 == 1);
+        cluster.start = 3;
+        StoredBackup newest = archive.backUp(cluster);
+
+        archive.prune(1);
+
+        assertThat(archive.locations()).containsExactly(newest.location());
+    }
+
+    @Test
+    void aReplacementOfTheClusterWithItsIdDisplacesNoBackupOfTheLostOne() throws Exception {
+        StoredBackup lost = archive.backUp(cluster);
+        archive.backUp(new ModelCluster());
+
+        archive.prune(1);
+
+        assertThat(archive.locations()).hasSize(2);
+        assertThat(archive.log).singleElement().asString().startsWith("kept " + lost.location());
+    }
+
+    @Test
+    void aBackupIsKeptWhileARestoreReadsIt() throws Exception {
+        StoredBackup restored = archive.backUp(cluster.write(1));
+        StoredBackup unused = archive.backUp(cluster);
+        StoredBackup newest = archive.backUp(cluster);
+
+        try (BackupStore restoring = archive.open()) {
+            restoring.pin(restored, archive.log::add);
+            StoredBackup read = restoring.list().getLast();
+            // Reading renews the pin.
+            archive.bucket.now = archive.bucket.now.plus(Duration.ofDays(2));
+            Backup.verify(read, _ -> {});
+            archive.prune(1);
+
+            assertThat(archive.log)
+                    .containsExactly(
+                            "deleted " + unused.location(),
+                            "kept " + restored.location() + " for now, because a restore has been reading it");
+            Backup.verify(read, _ -> {});
         }
-    }
+        archive.bucket.now = archive.bucket.now.plus(Duration.ofDays(2));
+        archive.prune(1);
 
-    /** Backs up the offsets from {@code first} to {@code end}, exclusive. A file with two of them is large enough to be shared. */
-    private StoredBackup backUp(Kind kind, boolean compacted, long first, long end) throws IOException {
-        now = now.plusSeconds(1);
-        var topic = new Topic("orders", new UUID(1, 0), 3, compacted, Map.of(), List.of());
-        try (NewBackup backup = open(kind).begin(now, Set.of())) {
-            NewBackup.PartitionWriter target = backup.writer(topic, 0);
-            List<RecordFile> files = new ArrayList<>(target.reuse(first));
-            long next = files.isEmpty() ? first : files.get(files.size() - 1).end();
-            try (var writer = new RecordFileWriter(target, next)) {
-                for (long offset = next; offset < end; offset++) {
-                    writer.write(batchAt(offset));
-                }
-                files.add(writer.finish());
-            }
-            List<Topic> topics = List.of(topic.with(List.of(new Partition(0, first, end, files, List.of()))));
-            return backup.complete(
-                    new Manifest(Manifest.FORMAT, "c", now, topics, List.of(), Map.of(), Optional.empty(), Set.of()));
-        }
-    }
-
-    private static RecordBatch batchAt(long offset) {
-        var builder = new RecordBatchBuilder(CompressionCodec.NONE, RecordBatch.MAX_BYTES);
-        assertThat(builder.tryAppend(0, null, ByteBuffer.allocate(VALUE_BYTES), List.of()))
-                .isTrue();
-        ByteBuffer built = builder.build(-1, (short) -1, -1);
-        return RecordBatch.of(built.putLong(built.position(), offset));
-    }
-
-    private static void damage(StoredBackup backup, int index) throws IOException {
-        Topic topic = backup.manifest().topics().get(0);
-        Path file =
-                pathOf(backup.files(topic, 0).locationOf(topic.files().toList().get(index)));
-        byte[] content = Files.readAllBytes(file);
-        content[content.length / 2] ^= 1;
-        Files.write(file, content);
-    }
-
-    private static Path pathOf(String location) {
-        return Path.of(location.replaceFirst("^file://", ""));
+        assertThat(archive.locations()).containsExactly(newest.location());
+        assertThat(archive.bucket.objects.keySet()).noneMatch(key -> key.endsWith(".pinned"));
     }
 }

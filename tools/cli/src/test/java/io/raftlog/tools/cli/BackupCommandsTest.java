@@ -12,7 +12,7 @@ import io.raftlog.tier.Slow;
 import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.admin.output.Json;
 import io.raftlog.tools.backup.Backup;
-import io.raftlog.tools.backup.BackupFolder;
+import io.raftlog.tools.backup.BackupStore;
 import io.raftlog.tools.cluster.LocalCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -197,7 +197,7 @@ class BackupCommandsTest {
         }
         run("backup", "--to", "refused", "-t", String.join(",", topics));
         topics.forEach(topic -> run("topic", "delete", topic, "--yes"));
-        Path manifest = only(Path.of("refused"), "backup.json");
+        Path manifest = withoutChecksum(only(Path.of("refused"), "backup.json"));
         Files.writeString(
                 manifest,
                 Files.readString(manifest)
@@ -258,7 +258,7 @@ class BackupCommandsTest {
         run("topic", "delete", "broken", "--yes");
         run("topic", "delete", "whole", "--yes");
         Path file = only(Path.of("invalid"), "broken/0/00000000000000000000.log");
-        claimGzipInSecondOfThreeBatches(file, only(Path.of("invalid"), "backup.json"));
+        claimGzipInSecondOfThreeBatches(file, withoutChecksum(only(Path.of("invalid"), "backup.json")));
         String batch = "the batch with offsets 1 to 1 is invalid";
 
         assertThat(refused("backup", "--verify", "invalid")).contains(file + ": " + batch, "--skip-invalid-batches");
@@ -292,7 +292,7 @@ class BackupCommandsTest {
             alterSessionTimeout(admin, "lost", OpType.DELETE, "");
             alterSessionTimeout(admin, "odd", OpType.DELETE, "");
             alterSessionTimeout(admin, "changed", OpType.SET, "55000");
-            Path manifest = only(Path.of("timed"), "backup.json");
+            Path manifest = withoutChecksum(only(Path.of("timed"), "backup.json"));
             Files.writeString(manifest, Files.readString(manifest).replace("\"51111\"", "\"1\""));
 
             assertThat(refused("restore", "timed", "--apply")).contains("settings of group \"odd\"", SESSION_TIMEOUT);
@@ -306,6 +306,33 @@ class BackupCommandsTest {
             Files.writeString(manifest, withoutSettings.toString());
             assertThat(run("restore", "timed", "--apply", "--continue")).startsWith("restored");
         }
+    }
+
+    @Test
+    void aFlippedBitInACommittedOffsetIsRefusedAndABackupWithoutAChecksumSaysSo() throws IOException {
+        run("topic", "create", "flipped", "-p", "1");
+        runWithInput("a\nb\n", "produce", "flipped");
+        run("consume", "flipped", "-g", "reader", "-n", "1");
+        run("backup", "--to", "flipped", "-t", "flipped");
+        Path manifest = only(Path.of("flipped"), "backup.json");
+        String damaged = "raftlog: " + manifest + " is damaged: it does not match its checksum";
+
+        Files.writeString(manifest, Files.readString(manifest).replace("\"offset\": 1", "\"offset\": 5"));
+        assertThat(refused("backup", "--verify", "flipped")).startsWith(damaged);
+        assertThat(refused("restore", "flipped", "--rename", "flipped=other")).startsWith(damaged);
+
+        withoutChecksum(manifest);
+        for (String line : List.of("backup --verify flipped", "restore flipped --rename flipped=other")) {
+            TestStdio command = TestStdio.create(folder, Map.of("RAFTLOG_BOOTSTRAP", cluster.bootstrapServers()), "");
+            assertThat(command.run(line.split(" "))).isZero();
+            assertThat(command.stderr()).contains("its manifest has no checksum");
+        }
+    }
+
+    /** Rewrites a manifest as one of 0.10.0, which can be edited. */
+    private static Path withoutChecksum(Path manifest) throws IOException {
+        ObjectNode fields = (ObjectNode) Json.read(Files.readAllBytes(manifest));
+        return Files.writeString(manifest, Json.indented(fields.remove(List.of("checksum", "coverage"))));
     }
 
     private static void alterSessionTimeout(Admin admin, String group, OpType type, String value) throws Exception {
@@ -392,8 +419,8 @@ class BackupCommandsTest {
             public void warn(String line) {}
         };
         try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
-            assertThatThrownBy(() ->
-                            Backup.of(client, new BackupFolder(folder.resolve("full")), Set.of("large"), true, full))
+            assertThatThrownBy(() -> Backup.of(
+                            client, BackupStore.inFolder(folder.resolve("full")), Set.of("large"), true, full))
                     .hasMessageContaining("No space left");
         }
         assertThat(files("full", "00000000000000000000.log")).isEmpty();
@@ -431,7 +458,7 @@ class BackupCommandsTest {
                 RaftlogClient deceived = returning(RaftlogClient.class, client, "admin", admin);
 
                 assertThatThrownBy(() -> Backup.of(
-                                deceived, new BackupFolder(folder.resolve("deceived")), Set.of(), true, silent))
+                                deceived, BackupStore.inFolder(folder.resolve("deceived")), Set.of(), true, silent))
                         .hasMessageContaining("is not a valid name");
             }
         }

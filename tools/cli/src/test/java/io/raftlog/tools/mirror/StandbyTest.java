@@ -28,7 +28,7 @@ import io.raftlog.tier.TestPorts;
 import io.raftlog.tools.admin.records.RecordLine;
 import io.raftlog.tools.admin.topic.MirrorStatus;
 import io.raftlog.tools.backup.Backup;
-import io.raftlog.tools.backup.BackupFolder;
+import io.raftlog.tools.backup.BackupStore;
 import io.raftlog.tools.backup.Restore;
 import io.raftlog.tools.cluster.LocalCluster;
 import io.raftlog.tools.kafka.KafkaSource;
@@ -507,7 +507,7 @@ class StandbyTest {
 
         Backup.of(
                 east.client(),
-                new BackupFolder(folder.resolve("backups")),
+                BackupStore.inFolder(folder.resolve("backups")),
                 Set.of("q-jobs"),
                 false,
                 new Backup.Listener() {
@@ -518,7 +518,10 @@ class StandbyTest {
                     public void warn(String line) {}
                 });
         west.client().admin().deleteTopic("q-jobs").join();
-        new Restore(west.client(), new BackupFolder(folder.resolve("backups")).find(), Restore.Options.DEFAULT)
+        new Restore(
+                        west.client(),
+                        BackupStore.inFolder(folder.resolve("backups")).find(),
+                        Restore.Options.DEFAULT)
                 .apply(line -> {});
         assertThat(jobsOf(west)).isEqualTo(jobs);
     }

@@ -112,6 +112,7 @@ public final class BackupCommand extends Subcommand {
             try (BackupStore store = bucket.open(action.to, stdio())) {
                 StoredBackup backup = backUp(store);
                 print("backed up", backup);
+                Backup.requireNoShortfall(backup);
                 if (keep != null) {
                     Pruning.prune(store, backup, keep, this::say);
                 }
@@ -147,6 +148,7 @@ public final class BackupCommand extends Subcommand {
     }
 
     private void verify(StoredBackup backup) throws Exception {
+        backup.manifest().doubts().forEach(this::say);
         long bytes = backup.manifest().topics().stream()
                 .mapToLong(Manifest.Topic::bytes)
                 .sum();

@@ -6,8 +6,6 @@ import io.raftlog.objectstore.ObjectStore;
 import io.raftlog.objectstore.S3Options;
 import io.raftlog.objectstore.S3Store;
 import io.raftlog.tools.admin.output.CommandFailure;
-import io.raftlog.tools.backup.BackupBucket;
-import io.raftlog.tools.backup.BackupFolder;
 import io.raftlog.tools.backup.BackupStore;
 import io.raftlog.tools.cli.command.Stdio;
 import java.io.IOException;
@@ -49,9 +47,9 @@ final class BucketOptions {
     /** @param location a path, or a URL */
     BackupStore open(String location, Stdio stdio) throws IOException {
         if (!URL.matcher(location).matches()) {
-            return new BackupFolder(stdio.directory().resolve(location));
+            return BackupStore.inFolder(stdio.directory().resolve(location));
         }
-        return BackupBucket.at(location, url -> openBucket(url, stdio), InstantSource.system());
+        return BackupStore.inBucket(location, url -> openBucket(url, stdio), InstantSource.system());
     }
 
     /** @param location a path, or a URL */

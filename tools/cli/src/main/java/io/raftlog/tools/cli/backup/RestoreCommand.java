@@ -167,6 +167,14 @@ public final class RestoreCommand extends ChangingSubcommand {
                     // A schedule may have added a newer backup since the interruption.
                     backup = Restore.findInterrupted(client(), store).orElse(backup);
                 }
+                backup.manifest().doubts().forEach(this::say);
+                backup.manifest().shortfalls().forEach(reason -> say("this backup may lack records: " + reason));
+                if (!backup.location().equals(location)) {
+                    store.otherHistoriesOf(backup)
+                            .forEach(other ->
+                                    say("an earlier backup has another history, as before a rollback or beside a clone."
+                                            + " To restore that one, name it:  " + other));
+                }
                 if (apply) {
                     store.pin(backup, this::say);
                 }

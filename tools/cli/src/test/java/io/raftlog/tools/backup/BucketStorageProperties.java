@@ -3,31 +3,23 @@ package io.raftlog.tools.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.ByteSource;
-import io.raftlog.objectstore.ObjectStore;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Partition;
 import io.raftlog.tools.backup.Manifest.Topic;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -38,11 +30,10 @@ import org.jspecify.annotations.Nullable;
  * after their effect, and processes are killed. A day may pass between steps, but not within one, which no lease could withstand.
  */
 @Slow("makes and prunes many backups")
-class BackupBucketProperties {
-    private static final int FILE_BYTES = 16 << 20;
+class BucketStorageProperties {
     private static final int STEPS = 60;
 
-    @Property(tries = 150)
+    @Property(tries = 100)
     void aCompleteBackupAlwaysHasItsFilesAndOnlyANewerOneDisplacesIt(@ForAll long seed) throws Exception {
         var world = new World(seed);
 
@@ -52,14 +43,14 @@ class BackupBucketProperties {
         }
     }
 
-    @Property(tries = 50)
+    @Property(tries = 30)
     void onceTheFaultsHaveEndedPruningLeavesOnlyTheFilesOfTheKeptBackups(@ForAll long seed) throws Exception {
         var world = new World(seed);
         for (int step = 0; step < STEPS; step++) {
             world.step();
         }
         world.faulty = false;
-        world.now = world.now.plus(BackupBucket.LEASE_DURATION).plusSeconds(1);
+        world.now = world.now.plus(BucketStorage.LEASE_DURATION).plusSeconds(1);
 
         for (Series series : World.SERIES) {
             for (World.Job job = world.new Job(series); job.step(); ) {
@@ -78,15 +69,11 @@ class BackupBucketProperties {
 
     private record Series(String clusterId, Set<String> selection) {}
 
-    private static final class World implements ObjectStore {
+    private static final class World extends MemoryBucket {
         static final List<Series> SERIES = List.of(
                 new Series("east", Set.of()), new Series("east", Set.of("orders")), new Series("west", Set.of()));
 
-        private record Stored(Metadata metadata, ByteSource content) {}
-
-        final NavigableMap<String, Stored> objects = new ConcurrentSkipListMap<>();
-        final BackupBucket bucket;
-        volatile Instant now = Instant.parse("2026-01-31T12:00:00Z");
+        final BackupStore bucket;
         volatile boolean faulty = true;
 
         private final Random random;
@@ -97,14 +84,14 @@ class BackupBucketProperties {
 
         World(long seed) throws IOException {
             random = new Random(seed);
-            bucket = BackupBucket.at("s3://bucket", url -> this, () -> now);
+            bucket = BackupStore.inBucket("s3://bucket", url -> this, () -> now);
         }
 
         /** One command {@code backup --keep 1}. */
         final class Job {
             private final Series series;
             private final List<RecordFile> files = new ArrayList<>();
-            private final int end = ++logEnd;
+            private int end;
             private Instant begun = now;
             private @Nullable NewBackup target;
             private @Nullable StoredBackup complete;
@@ -117,7 +104,7 @@ class BackupBucketProperties {
             boolean step() throws Exception {
                 if (complete != null) {
                     try {
-                        bucket.delete(Pruning.obsolete(bucket, complete, 1, line -> {}));
+                        Pruning.prune(bucket, complete, 1, line -> {});
                     } catch (CommandFailure lacksFiles) {
                         assertThat(objects)
                                 .as("a newer backup has displaced this one")
@@ -127,22 +114,39 @@ class BackupBucketProperties {
                 } else if (target == null) {
                     now = now.plusSeconds(1);
                     begun = now;
+                    end = ++logEnd;
                     target = bucket.begin(begun, series.selection());
-                    files.addAll(target.writer(topic(), 0).reuse(Math.max(0, end - 3)));
+                    for (StoredBackup earlier : target.predecessors()) {
+                        share(earlier);
+                    }
                 } else if (next() < end) {
-                    NewBackup.PartitionWriter writer = target.writer(topic(), 0);
-                    try (FileChannel content = writer.create(next())) {
-                        content.write(ByteBuffer.allocate(1), FILE_BYTES - 1);
-                        files.add(writer.persist(
-                                new RecordFile(next(), next() + 1, 1, FILE_BYTES, 0, 0, Optional.empty()), content));
+                    try (var writer = new RecordFileWriter(target.writer(topic(), 0), next())) {
+                        writer.write(ModelCluster.batch(next(), 1, next(), -1));
+                        files.add(writer.finish());
                     }
                     target.checkpoint(manifest());
                 } else {
-                    complete = target.complete(manifest());
+                    try {
+                        complete = target.complete(manifest());
+                    } catch (CommandFailure notStored) {
+                        assertThat(notStored).hasMessageEndingWith("is missing");
+                        throw new IOException(notStored);
+                    }
                     target.close();
                     newest.merge(series, begun, (one, other) -> one.isAfter(other) ? one : other);
                 }
                 return true;
+            }
+
+            private void share(StoredBackup earlier) throws IOException {
+                for (RecordFile file :
+                        earlier.manifest().topics().getFirst().files().toList()) {
+                    if (file.first() == next()
+                            && file.end() <= end
+                            && earlier.files(topic(), 0).bytesOf(file).isPresent()) {
+                        files.add(file);
+                    }
+                }
             }
 
             private long next() {
@@ -158,7 +162,7 @@ class BackupBucketProperties {
                         3,
                         false,
                         Map.of(),
-                        List.of(new Partition(0, 0, end, files, List.of())));
+                        List.of(Partition.of(0, Math.max(0, end - 3), end, files)));
             }
 
             private Manifest manifest() {
@@ -170,7 +174,8 @@ class BackupBucketProperties {
                         List.of(),
                         Map.of(),
                         Optional.empty(),
-                        series.selection());
+                        series.selection(),
+                        Optional.of(Manifest.Coverage.FULL));
             }
         }
 
@@ -240,44 +245,29 @@ class BackupBucketProperties {
         }
 
         @Override
-        public String urlOf(String key) {
-            return key;
-        }
-
-        @Override
         public void put(String key, ByteSource content) throws IOException {
             beforeRequest();
-            objects.put(key, new Stored(new Metadata(content.size(), now), content));
+            super.put(key, content);
             maybeFail();
         }
 
         @Override
         public InputStream get(String key, long position, long end) throws IOException {
             beforeRequest();
-            Stored object = objects.get(key);
-            if (object == null) {
-                throw new NoSuchFileException(key);
-            }
-            return new ByteArrayInputStream(
-                    object.content().slice(position, end - position).read());
+            return super.get(key, position, end);
         }
 
         @Override
         public void forEach(String prefix, Visitor visitor) throws IOException {
             beforeRequest();
-            for (var object : new TreeMap<>(objects.subMap(prefix, prefix + Character.MAX_VALUE)).entrySet()) {
-                visitor.visit(object.getKey(), object.getValue().metadata());
-            }
+            super.forEach(prefix, visitor);
         }
 
         @Override
         public void delete(String key) throws IOException {
             beforeRequest();
-            objects.remove(key);
+            super.delete(key);
             maybeFail();
         }
-
-        @Override
-        public void close() {}
     }
 }

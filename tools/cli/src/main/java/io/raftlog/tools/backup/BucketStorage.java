@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.StandardOpenOption;
@@ -30,6 +29,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * A record file is never overwritten, because its key has the name of the backup that has uploaded it. Later manifests refer to it. So
  * backups need no lock, and only the deletion of files must yield to them.
  */
-public final class BackupBucket implements BackupStore {
+final class BucketStorage implements Storage {
     private static final String BACKUPS = "backups/";
     private static final String RECORDS = "records/";
 
@@ -61,59 +61,41 @@ public final class BackupBucket implements BackupStore {
     private static final String PIN = ".pinned";
     private static final Pattern BACKUP_KEY = Pattern.compile(BACKUPS + NAME + "\\.(active|incomplete|json)");
     private static final Pattern RECORD_KEY = Pattern.compile(RECORDS + NAME + "/[0-9a-f-]{36}/\\d+/\\d{20}\\.log");
-    private static final Pattern MANIFEST_URL = Pattern.compile("(.*)/(" + BACKUPS + NAME + "\\.json)");
+    private static final Pattern MANIFEST_URL = Pattern.compile("(.*)/" + BACKUPS + "(" + NAME + ")\\.json");
 
     /** Each checkpoint renews the lease. A backup gives up after half of this, so that clocks need not agree. */
     static final Duration LEASE_DURATION = Duration.ofDays(1);
 
     private static final Duration PIN_RENEWAL_INTERVAL = Duration.ofHours(1);
 
-    /** A file is staged on the local disk, and uploaded in one request. */
-    private static final long MAX_FILE_BYTES = 64 << 20;
-
-    /** Opens the store at a URL. */
-    public interface Connector {
-        ObjectStore open(String url) throws IOException;
-    }
-
     private final ObjectStore store;
-    private final Optional<String> namedManifest;
+    private final Optional<Entry> named;
     private final InstantSource clock;
     private volatile @Nullable Pin pin;
 
-    private BackupBucket(ObjectStore store, Optional<String> namedManifest, InstantSource clock) {
+    private BucketStorage(ObjectStore store, Optional<Entry> named, InstantSource clock) {
         this.store = store;
-        this.namedManifest = namedManifest;
+        this.named = named;
         this.clock = clock;
     }
 
     /** @param url of a prefix, or of a manifest in it */
-    public static BackupBucket at(String url, Connector connector, InstantSource clock) throws IOException {
+    static BucketStorage at(String url, BackupStore.Connector connector, InstantSource clock) throws IOException {
         Matcher manifest = MANIFEST_URL.matcher(url);
         return manifest.matches()
-                ? new BackupBucket(connector.open(manifest.group(1)), Optional.of(manifest.group(2)), clock)
-                : new BackupBucket(connector.open(url), Optional.empty(), clock);
+                ? new BucketStorage(
+                        connector.open(manifest.group(1)), Optional.of(new Entry(manifest.group(2), true)), clock)
+                : new BucketStorage(connector.open(url), Optional.empty(), clock);
     }
 
     @Override
-    public StoredBackup find() throws IOException {
-        if (namedManifest.isPresent()) {
-            return stored(namedManifest.get(), read(namedManifest.get()));
-        }
-        String newest = newestFirst(catalog(), MANIFEST).stream()
-                .findFirst()
-                .orElseThrow(() -> CommandFailure.failed(
-                        "there is no complete backup in " + this, "make one:  raftlog backup --to " + this));
-        return stored(newest, read(newest));
+    public Optional<Entry> named() {
+        return named;
     }
 
     @Override
-    public List<StoredBackup> list() throws IOException {
-        List<StoredBackup> backups = new ArrayList<>();
-        for (String key : newestFirst(catalog(), MANIFEST)) {
-            readIfPresent(key).ifPresent(manifest -> backups.add(stored(key, manifest)));
-        }
-        return backups;
+    public List<Entry> list() throws IOException {
+        return entriesOf(catalog());
     }
 
     /** Lists the leases, checkpoints and manifests. */
@@ -123,92 +105,106 @@ public final class BackupBucket implements BackupStore {
         return objects;
     }
 
-    private static List<String> newestFirst(NavigableMap<String, Metadata> catalog, String... suffixes) {
+    private static List<Entry> entriesOf(NavigableMap<String, Metadata> catalog) {
         return catalog.descendingKeySet().stream()
-                .filter(key -> List.of(suffixes).contains(key.substring(key.lastIndexOf('.'))))
+                .filter(key -> !key.endsWith(LEASE))
+                .map(key -> new Entry(key.substring(BACKUPS.length(), key.lastIndexOf('.')), key.endsWith(MANIFEST)))
                 .toList();
     }
 
-    private Manifest read(String key) throws IOException {
-        return Manifest.parse(store.read(key), store.urlOf(key));
+    private static String keyOf(Entry entry) {
+        return BACKUPS + entry.name() + (entry.complete() ? MANIFEST : CHECKPOINT);
     }
 
-    /** Empty if another process has deleted the object since it was listed. */
-    private Optional<Manifest> readIfPresent(String key) throws IOException {
-        try {
-            return Optional.of(read(key));
-        } catch (NoSuchFileException deleted) {
-            return Optional.empty();
-        }
-    }
-
-    private StoredBackup stored(String key, Manifest manifest) {
-        var sizes = new Sizes();
-        return new StoredBackup(
-                store.urlOf(key), manifest, (topic, partition) -> new RecordObjects(topic, partition, sizes));
+    private static String pinOf(Entry backup) {
+        return BACKUPS + backup.name() + PIN;
     }
 
     @Override
-    public NewBackup begin(Instant now, Set<String> selection) throws IOException {
-        if (namedManifest.isPresent()) {
-            throw CommandFailure.usage("this URL names one backup", "a new one goes to " + this);
-        }
-        var backup = new Upload(BackupStore.nameOf(now));
+    public String locationOf(Entry entry) {
+        return store.urlOf(keyOf(entry));
+    }
+
+    @Override
+    public Manifest read(Entry entry) throws IOException {
+        return Manifest.parse(store.read(keyOf(entry)), locationOf(entry));
+    }
+
+    @Override
+    public BiFunction<Topic, Integer, PartitionFiles> files(Entry entry) {
+        var sizes = new Sizes();
+        return (topic, partition) -> new RecordObjects(topic, partition, sizes);
+    }
+
+    @Override
+    public Draft begin(String name) throws IOException {
+        var upload = new Upload(name);
         try {
-            // The lease comes first, so that no file is deleted that the backup decides to reuse.
-            backup.renewLease();
-            backup.readPrevious(selection);
-            return backup;
+            upload.renewLease();
+            return upload;
         } catch (IOException | RuntimeException e) {
-            backup.close();
+            upload.close();
             throw e;
         }
     }
 
     @Override
-    public void pin(StoredBackup backup, Consumer<String> warnings) {
-        var created = new Pin(keyOf(backup, PIN), warnings);
+    public void pin(Entry backup, Consumer<String> warnings) {
+        var created = new Pin(pinOf(backup), warnings);
         created.renewIfDue();
         pin = created;
     }
 
     @Override
-    public boolean isPinned(StoredBackup backup) throws IOException {
-        return store.list(keyOf(backup, PIN)).values().stream().anyMatch(this::isLive);
+    public boolean isPinned(Entry backup) throws IOException {
+        return store.list(pinOf(backup)).values().stream().anyMatch(this::isLive);
     }
 
     private boolean isLive(Metadata lease) {
         return lease.modified().isAfter(clock.instant().minus(LEASE_DURATION));
     }
 
-    private static String keyOf(StoredBackup backup, String suffix) {
-        String url = backup.location();
-        return url.substring(url.lastIndexOf(BACKUPS), url.length() - MANIFEST.length()) + suffix;
+    @Override
+    public void delete(Entry entry) throws IOException {
+        if (entry.complete()) {
+            store.delete(pinOf(entry));
+        }
+        store.delete(keyOf(entry));
     }
 
     @Override
-    public Optional<String> delete(List<StoredBackup> backups) throws Exception {
-        for (String suffix : List.of(PIN, MANIFEST)) {
-            deleteAll(backups.stream().map(backup -> keyOf(backup, suffix)).toList());
-        }
-
+    public Optional<String> deleteUnusedFiles(Entry kept) throws Exception {
         NavigableMap<String, Metadata> catalog = catalog();
+        if (!catalog.containsKey(keyOf(kept))) {
+            return Optional.of("the bucket does not list " + locationOf(kept));
+        }
+        List<String> garbage = new ArrayList<>();
         for (Map.Entry<String, Metadata> object : catalog.entrySet()) {
-            if (object.getKey().endsWith(LEASE) && isLive(object.getValue())) {
-                return Optional.of("the backup of " + store.urlOf(object.getKey())
-                        + " is running, or was killed less than a day ago");
+            if (object.getKey().endsWith(LEASE)) {
+                if (isLive(object.getValue())) {
+                    return Optional.of("the backup of " + store.urlOf(object.getKey())
+                            + " is running, or was killed less than a day ago");
+                }
+                garbage.add(object.getKey());
             }
         }
-        Set<String> garbage = new HashSet<>(store.list(RECORDS).keySet());
-        garbage.removeIf(RECORD_KEY.asMatchPredicate().negate());
-        for (String key : newestFirst(catalog, MANIFEST, CHECKPOINT)) {
-            readIfPresent(key).ifPresent(manifest -> keysOf(manifest).forEach(garbage::remove));
+        Set<String> used = new HashSet<>();
+        for (Entry entry : entriesOf(catalog)) {
+            try {
+                used.addAll(keysOf(read(entry)));
+            } catch (NoSuchFileException _) {
+                return Optional.of(locationOf(entry) + " is listed, but not there");
+            }
         }
-        // A backup that begins after this check can reuse only files of the manifests that were read.
+        store.forEach(RECORDS, (key, _) -> {
+            if (RECORD_KEY.matcher(key).matches() && !used.contains(key)) {
+                garbage.add(key);
+            }
+        });
+        // A backup that begins after this check can share only files of the manifests that were read.
         if (!catalog().equals(catalog)) {
             return Optional.of("another backup has begun meanwhile");
         }
-        garbage.addAll(newestFirst(catalog, LEASE));
         deleteAll(garbage);
         return Optional.empty();
     }
@@ -290,9 +286,9 @@ public final class BackupBucket implements BackupStore {
         }
     }
 
-    private class RecordObjects implements PartitionFiles {
-        final Topic topic;
-        final int partition;
+    private final class RecordObjects implements PartitionFiles {
+        private final Topic topic;
+        private final int partition;
         private final Sizes sizes;
 
         RecordObjects(Topic topic, int partition, Sizes sizes) {
@@ -318,14 +314,9 @@ public final class BackupBucket implements BackupStore {
         }
     }
 
-    /** Removing a file or a topic does nothing here: what the manifest does not name is garbage for {@link #delete}. */
-    private final class Upload implements NewBackup {
+    /** What its manifest does not name is garbage for {@link #deleteUnusedFiles}. */
+    private final class Upload implements Draft {
         private final String name;
-        private final Sizes sizes = new Sizes();
-
-        /** The newest complete backup that includes this one's topics, and all that followed it, newest first. */
-        private final List<Manifest> previous = new ArrayList<>();
-
         private Instant renewed = clock.instant();
 
         Upload(String name) {
@@ -342,50 +333,24 @@ public final class BackupBucket implements BackupStore {
             renewed = now;
         }
 
-        void readPrevious(Set<String> selection) throws IOException {
-            for (String key : newestFirst(catalog(), MANIFEST, CHECKPOINT)) {
-                try {
-                    previous.add(read(key));
-                } catch (NoSuchFileException | CommandFailure missingOrDamaged) {
-                    continue;
-                }
-                if (key.endsWith(MANIFEST) && previous.getLast().covers(selection)) {
-                    return;
-                }
-            }
-        }
-
         @Override
         public PartitionWriter writer(Topic topic, int partition) {
             return new Writer(topic, partition);
         }
 
         @Override
-        public void remove(Topic topic) {}
-
-        @Override
         public void checkpoint(Manifest manifest) throws IOException {
-            write(CHECKPOINT, manifest);
-        }
-
-        private void write(String suffix, Manifest manifest) throws IOException {
-            renewLease();
-            store.put(BACKUPS + name + suffix, ByteSource.wrap(manifest.json().getBytes(StandardCharsets.UTF_8)));
+            write(new Entry(name, false), manifest);
         }
 
         @Override
-        public StoredBackup complete(Manifest manifest) throws IOException {
-            String key = BACKUPS + name + MANIFEST;
-            write(MANIFEST, manifest);
-            for (String older : newestFirst(catalog().headMap(key, false), CHECKPOINT)) {
-                if (manifest.selection().isEmpty()
-                        || readIfPresent(older)
-                                .filter(it -> manifest.covers(it.selection()))
-                                .isPresent()) {
-                    store.delete(older);
-                }
-            }
-            return stored(key, manifest);
+        public void publish(Manifest manifest) throws IOException {
+            write(new Entry(name, true), manifest);
+        }
+
+        private void write(Entry entry, Manifest manifest) throws IOException {
+            renewLease();
+            store.put(keyOf(entry), ByteSource.wrap(manifest.toBytes()));
         }
 
         @Override
@@ -397,28 +362,19 @@ public final class BackupBucket implements BackupStore {
             }
         }
 
-        private final class Writer extends RecordObjects implements PartitionWriter {
+        private final class Writer implements PartitionWriter {
+            private final Topic topic;
+            private final int partition;
+
             Writer(Topic topic, int partition) {
-                super(topic, partition, sizes);
+                this.topic = topic;
+                this.partition = partition;
             }
 
+            /** The manifest names the file's origin, and that is all it takes. */
             @Override
-            public List<RecordFile> reuse(long logStartOffset) throws IOException {
-                List<RecordFile> files = new ArrayList<>();
-                for (int i = 0; i < previous.size() && files.isEmpty(); i++) {
-                    for (RecordFile file : previous.get(i).reusableFiles(topic, partition, logStartOffset)) {
-                        if (!bytesOf(file).equals(OptionalLong.of(file.bytes()))) {
-                            break;
-                        }
-                        files.add(file);
-                    }
-                }
-                return files;
-            }
-
-            @Override
-            public long maxFileBytes() {
-                return MAX_FILE_BYTES;
+            public boolean share(Entry earlier, RecordFile file) {
+                return true;
             }
 
             /** The file is unlinked when it is opened, so that a killed backup leaves no records on this machine. */
@@ -438,7 +394,7 @@ public final class BackupBucket implements BackupStore {
             }
 
             @Override
-            public void remove(long first) {}
+            public void discard(long first) {}
         }
     }
 
