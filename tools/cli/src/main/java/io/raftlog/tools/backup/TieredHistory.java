@@ -6,15 +6,12 @@ import io.raftlog.common.DaemonThreads;
 import io.raftlog.log.remote.Bucket;
 import io.raftlog.log.remote.Catalog;
 import io.raftlog.log.remote.Claims;
-import io.raftlog.log.remote.DamagedObjectException;
 import io.raftlog.log.remote.RemoteCache;
 import io.raftlog.log.remote.RemoteLog;
 import io.raftlog.log.remote.RemoteSegment;
 import io.raftlog.log.remote.RemoteSegments;
-import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.model.PartitionId;
 import io.raftlog.objectstore.ObjectStore;
-import io.raftlog.partition.v1.RemoteManifest;
 import io.raftlog.partition.v1.TieredTopic;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.record.RecordBatch;
@@ -27,10 +24,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -43,6 +41,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,12 +59,21 @@ public final class TieredHistory implements AutoCloseable {
      * @param names empty for all topics
      * @param ids choose among the topics that have had the same name
      * @param generation ignores what was written after later recoveries from a lost majority
+     * @param histories choose among the histories of a partition: by their ids, or else by {@link #LONGEST} or {@link #LATEST}
      */
-    public record Selection(Set<String> names, Set<UUID> ids, int generation) {}
+    public record Selection(Set<String> names, Set<UUID> ids, int generation, Set<String> histories) {}
+
+    private static final String LONGEST = "longest";
+    private static final String LATEST = "latest";
 
     private final ObjectStore store;
     private final Bucket bucket;
     private final Map<PartitionId, SegmentObjects> partitions = new HashMap<>();
+
+    /** A line for each history of the partitions in which the operator has yet to choose. */
+    private final List<String> openChoices = new ArrayList<>();
+
+    private final Set<String> knownHistories = new HashSet<>(Set.of(LONGEST, LATEST));
     private final ScheduledExecutorService claims =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("claims"));
 
@@ -76,12 +84,15 @@ public final class TieredHistory implements AutoCloseable {
     }
 
     /**
-     * Reads the lists of segments, and no records.
+     * Reads the lists of segments. Throws if a partition has several histories, and the selection chooses none.
      *
      * @param notes gets what the operator should know about the choice
      */
     public StoredBackup load(Selection selection, Consumer<String> notes) throws IOException {
-        List<Catalog.Entry> catalog = Catalog.list(store);
+        if (selection.histories().containsAll(Set.of(LONGEST, LATEST))) {
+            throw CommandFailure.usage("--history takes only one of " + LONGEST + " and " + LATEST);
+        }
+        List<Catalog.Entry> catalog = catalog();
         if (catalog.isEmpty()) {
             throw CommandFailure.failed(
                     "there is no tiered topic in " + store.urlOf(""), "name the remote.url of the nodes");
@@ -110,6 +121,7 @@ public final class TieredHistory implements AutoCloseable {
                                     .map(topic -> topic.name() + " " + topic.id())
                                     .collect(Collectors.joining(", ")));
         }
+        requireChoices(selection);
         Instant newest = Instant.ofEpochMilli(topics.stream()
                 .flatMap(Manifest.Topic::files)
                 .mapToLong(RecordFile::newest)
@@ -133,17 +145,68 @@ public final class TieredHistory implements AutoCloseable {
                 null);
     }
 
+    /** Includes the topics whose entry is lost, because their manifests have their names too. */
+    private List<Catalog.Entry> catalog() throws IOException {
+        List<Catalog.Entry> entries = new ArrayList<>(Catalog.list(store));
+        Set<String> listed =
+                entries.stream().map(entry -> entry.topicId().toString()).collect(Collectors.toSet());
+        for (String folder : Sets.difference(store.folders("topics/"), listed)) {
+            if (folder.matches("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")) {
+                UUID topicId = UUID.fromString(folder);
+                nameOf(topicId).ifPresent(name -> entries.add(new Catalog.Entry(topicId, name)));
+            }
+        }
+        return entries;
+    }
+
+    private Optional<String> nameOf(UUID topicId) throws IOException {
+        for (int number : Catalog.partitionsOf(store, new Catalog.Entry(topicId, ""))) {
+            var log = new RemoteLog(bucket, new PartitionId(topicId, number));
+            List<RemoteLog.ManifestObject> manifests =
+                    log.list(RemoteSegments.NONE).manifests();
+            if (!manifests.isEmpty()) {
+                return Optional.of(log.read(manifests.getFirst()).getTopic().getName());
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void requireChoices(Selection selection) {
+        if (!openChoices.isEmpty()) {
+            throw CommandFailure.of(
+                    ErrorCode.SEVERAL_HISTORIES,
+                    store.urlOf("")
+                            + " has several histories of a partition, as after a clone, a rollback or a recovery;"
+                            + " nothing was restored",
+                    Stream.concat(
+                                    openChoices.stream(),
+                                    Stream.of(
+                                            "name one for each partition, or take the highest offsets in all:  --history "
+                                                    + LONGEST,
+                                            "or those that were written last:  --history " + LATEST))
+                            .toArray(String[]::new));
+        }
+        Set<String> unknown = Sets.difference(selection.histories(), knownHistories);
+        if (!unknown.isEmpty()) {
+            throw CommandFailure.of(
+                    ErrorCode.NOT_FOUND,
+                    "none of the selected topics in " + store.urlOf("") + " has the history "
+                            + String.join(", ", unknown),
+                    "an id changes with each upload; to see the current ones, run the command without that option");
+        }
+    }
+
     private Manifest.Topic choose(List<Catalog.Entry> namesakes, Selection selection, Consumer<String> notes)
             throws IOException {
         List<Catalog.Entry> chosen = namesakes.stream()
                 .filter(each -> namesakes.size() == 1 || selection.ids().contains(each.topicId()))
                 .toList();
         if (chosen.size() == 1) {
-            return load(chosen.get(0), selection.generation(), notes);
+            return load(chosen.get(0), selection, notes);
         }
         List<String> choices = new ArrayList<>();
         for (Catalog.Entry each : namesakes) {
-            Manifest.Topic topic = load(each, selection.generation(), note -> {});
+            Manifest.Topic topic = load(each, selection, note -> {});
             choices.add("--topic-id " + each.topicId() + "   " + Units.bytes(topic.bytes()) + ", until "
                     + Instant.ofEpochMilli(
                             topic.files().mapToLong(RecordFile::newest).max().orElse(0)));
@@ -153,54 +216,31 @@ public final class TieredHistory implements AutoCloseable {
                 choices.toArray(String[]::new));
     }
 
-    private Manifest.Topic load(Catalog.Entry entry, int generation, Consumer<String> notes) throws IOException {
+    private Manifest.Topic load(Catalog.Entry entry, Selection selection, Consumer<String> notes) throws IOException {
         Map<Integer, Manifest.Partition> found = new TreeMap<>();
-        TieredTopic newest = TieredTopic.getDefaultInstance();
-        Instant written = Instant.MIN;
-        NavigableSet<Integer> generations = new TreeSet<>();
+        List<PartitionHistory> chosen = new ArrayList<>();
         for (int number : Catalog.partitionsOf(store, entry)) {
             var id = new PartitionId(entry.topicId(), number);
             var log = new RemoteLog(bucket, id);
-            RemoteLog.Listing listing = log.list(RemoteSegments.NONE);
-            List<RemoteLog.ManifestObject> manifests = listing.manifests();
-            if (manifests.isEmpty() && !listing.segments().isEmpty()) {
-                throw CommandFailure.failed(
-                        "the bucket has segments of " + entry.name() + "/" + number + " with id " + entry.topicId()
-                                + ", but no manifest that lists them",
-                        "the topic is being deleted, or its first upload has not finished, or the manifest was lost",
-                        "put the manifest back, or move these objects away to restore the other partitions:  "
-                                + log.urlOf(log.prefix()));
+            String name = entry.name() + "/" + number;
+            PartitionHistories.Found histories =
+                    new PartitionHistories(store, log, name, selection.generation(), notes).find();
+            if (histories.distinct().isEmpty()) {
+                continue;
             }
-            manifests.stream()
-                    .skip(1)
-                    .map(each -> RecoveryPlan.recoveriesBefore(each.term()))
-                    .filter(earlier -> earlier
-                            < Math.min(
-                                    generation,
-                                    RecoveryPlan.recoveriesBefore(
-                                            manifests.get(0).term())))
-                    .forEach(generations::add);
-            Optional<RemoteLog.ManifestObject> object = manifests.stream()
-                    .filter(each -> RecoveryPlan.recoveriesBefore(each.term()) <= generation)
-                    .findFirst();
-            if (object.isPresent()) {
-                RemoteManifest manifest = read(log, object.get());
-                var objects = new SegmentObjects(log, RemoteSegments.of(manifest.getSegments()));
-                partitions.put(id, objects);
-                found.put(number, objects.describe(number, manifest.getLogStartOffset()));
-                if (object.get().written().isAfter(written)) {
-                    written = object.get().written();
-                    newest = manifest.getTopic();
-                }
-            }
+            PartitionHistory history = choose(name, histories, selection.histories(), notes);
+            var objects = new SegmentObjects(log, history.remote());
+            partitions.put(id, objects);
+            found.put(number, objects.describe(number, history.start()));
+            chosen.add(history);
         }
         if (found.isEmpty()) {
             throw CommandFailure.failed(
                     "the bucket has no list of the segments of " + entry.name() + " with id " + entry.topicId(),
                     "it was never written, or is being deleted");
         }
-        generations.forEach(earlier -> notes.accept(entry.name()
-                + " was recovered from a lost majority. For its records from before that:  --generation " + earlier));
+        TieredTopic newest = Collections.max(chosen, Comparator.comparing(PartitionHistory::written))
+                .topic();
         List<Integer> empty = new ArrayList<>();
         for (int number = 0; number < Math.max(newest.getPartitions(), Collections.max(found.keySet()) + 1); number++) {
             var id = new PartitionId(entry.topicId(), number);
@@ -222,15 +262,45 @@ public final class TieredHistory implements AutoCloseable {
                 List.copyOf(found.values()));
     }
 
-    private static RemoteManifest read(RemoteLog log, RemoteLog.ManifestObject manifest) throws IOException {
-        try {
-            return log.read(manifest);
-        } catch (DamagedObjectException e) {
-            throw CommandFailure.failed(
-                    String.valueOf(e.getMessage()),
-                    "while the topic exists, its cluster writes the manifest again within an hour",
-                    "otherwise put back an intact copy, or move it away to use an older manifest, if there is one");
+    /** If the choice is open, this notes it, and returns any history. */
+    private PartitionHistory choose(
+            String partition, PartitionHistories.Found found, Set<String> choices, Consumer<String> notes) {
+        List<PartitionHistory> all = Stream.concat(found.distinct().stream(), found.beforeTrims().stream())
+                .toList();
+        all.forEach(each -> knownHistories.add(each.id(partition)));
+        List<PartitionHistory> named = all.stream()
+                .filter(each -> choices.contains(each.id(partition)))
+                .toList();
+        if (named.stream().map(each -> each.id(partition)).distinct().count() > 1) {
+            throw CommandFailure.usage("--history names several histories of " + partition);
         }
+        if (named.isEmpty() && found.distinct().size() == 1) {
+            found.beforeTrims()
+                    .forEach(each -> notes.accept(
+                            partition + " has been trimmed, or has expired, since an earlier state:  --history "
+                                    + each.id(partition) + "  " + each.describe()));
+            return found.distinct().getFirst();
+        }
+        Comparator<PartitionHistory> byTime = Comparator.comparing(PartitionHistory::written);
+        PartitionHistory chosen;
+        if (!named.isEmpty()) {
+            chosen = named.getFirst();
+        } else if (choices.contains(LATEST)) {
+            chosen = Collections.max(found.distinct(), byTime);
+        } else {
+            chosen = Collections.max(
+                    found.distinct(),
+                    Comparator.comparingLong(PartitionHistory::end)
+                            .thenComparingLong(each -> -each.start())
+                            .thenComparing(byTime));
+            if (!choices.contains(LONGEST)) {
+                all.forEach(each ->
+                        openChoices.add(partition + "  --history " + each.id(partition) + "  " + each.describe()));
+                return chosen;
+            }
+        }
+        notes.accept(partition + ": chose " + chosen.describe());
+        return chosen;
     }
 
     /** Keeps the cluster from deleting the loaded partitions' objects until some hours after this object is closed. */

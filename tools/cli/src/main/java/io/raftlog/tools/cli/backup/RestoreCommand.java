@@ -144,9 +144,15 @@ public final class RestoreCommand extends ChangingSubcommand {
     @Option(
             names = "--generation",
             paramLabel = "NUMBER",
-            description =
-                    "With --tiered, restores the history from before a cluster recover. The plan names the number.")
+            description = "With --tiered, ignores what was uploaded after more than NUMBER runs of cluster recover.")
     int generation = Integer.MAX_VALUE;
+
+    @Option(
+            names = "--history",
+            paramLabel = "ID",
+            description =
+                    "With --tiered, chooses among the histories of a partition, which the plan lists. May be repeated. For all partitions: longest or latest.")
+    Set<String> histories = Set.of();
 
     @Option(names = "--apply", description = "Restore the backup.")
     boolean apply;
@@ -158,8 +164,8 @@ public final class RestoreCommand extends ChangingSubcommand {
     protected ExitCode run() throws Exception {
         if (tiered) {
             restoreTiered();
-        } else if (!topicIds.isEmpty() || generation != Integer.MAX_VALUE) {
-            throw CommandFailure.usage("--topic-id and --generation need --tiered");
+        } else if (!topicIds.isEmpty() || generation != Integer.MAX_VALUE || !histories.isEmpty()) {
+            throw CommandFailure.usage("--topic-id, --generation and --history need --tiered");
         } else {
             try (BackupStore store = bucket.open(location, stdio())) {
                 StoredBackup backup = store.find();
@@ -186,8 +192,8 @@ public final class RestoreCommand extends ChangingSubcommand {
 
     private void restoreTiered() throws Exception {
         try (var history = new TieredHistory(bucket.openStore(location, stdio()))) {
-            StoredBackup backup =
-                    history.load(new TieredHistory.Selection(Set.copyOf(topics), topicIds, generation), this::say);
+            StoredBackup backup = history.load(
+                    new TieredHistory.Selection(Set.copyOf(topics), topicIds, generation, histories), this::say);
             say("the bucket lacks the records that were not uploaded yet, topics that are not tiered, groups and users."
                     + " Each partition ends where its uploads did, so a transaction may be restored in part");
             if (apply) {
