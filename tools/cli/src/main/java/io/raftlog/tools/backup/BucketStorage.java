@@ -36,7 +36,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The backups below a prefix of a bucket; see {@code docs/design/recovery.md}.
+ * The backups below a prefix of a bucket; see {@code docs/design/mirror.md}.
  *
  * <pre>
  *   backups/NAME.active         the lease of a running backup
