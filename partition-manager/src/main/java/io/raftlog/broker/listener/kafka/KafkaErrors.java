@@ -162,6 +162,7 @@ final class KafkaErrors {
                     REPLICA_DIVERGED,
                     RETIRED_COPY_KEPT,
                     OBJECTS_UNLISTED,
+                    OTHER_FOUNDING,
                     NODE_DOWN,
                     REPAIR_BLOCKED,
                     MOVES_PAUSED,
