@@ -3,16 +3,15 @@ package io.raftlog.broker;
 import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import io.raftlog.common.FileTree;
 import io.raftlog.log.disk.LocalDisk;
+import io.raftlog.log.remote.Bucket;
 import io.raftlog.log.remote.Catalog;
 import io.raftlog.log.remote.Claims;
+import io.raftlog.log.remote.RemoteLog;
 import io.raftlog.objectstore.DirectoryStore;
 import io.raftlog.partition.CheckpointFile;
 import io.raftlog.protocol.ByteStrings;
@@ -22,6 +21,8 @@ import io.raftlog.protocol.v1.DeleteTopicRequest;
 import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.PartitionId;
+import io.raftlog.protocol.v1.RecoverRequest;
+import io.raftlog.protocol.v1.RecoverResponse;
 import io.raftlog.protocol.v1.SkipLostRecordsRequest;
 import io.raftlog.protocol.v1.TruncateCopyRequest;
 import io.raftlog.record.RecordBatch;
@@ -45,7 +46,6 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -63,13 +63,14 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
 
 /** Real nodes with a directory as their bucket. */
 @Slow("waits for uploads and deletions on real nodes")
@@ -79,39 +80,64 @@ class TieredClusterTest {
             Map.of("remote.storage.enable", "true", "local.retention.ms", "0");
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 
+    /** The single node of the tests that harm only their own topic. */
+    private static @Nullable TestCluster shared;
+
+    @TempDir
+    private static Path sharedFolder;
+
     @TempDir
     private Path folder;
 
     private TestCluster nodes = new TestCluster(Path.of(""), 0);
     private PartitionId orders = PartitionId.getDefaultInstance();
     private final List<String> acknowledged = new ArrayList<>();
-    private int checkpointIntervalMs = 1_000;
+    private final Map<String, String> settings = new HashMap<>();
 
     private Path bucket() {
         return folder.resolve("bucket");
     }
 
-    private void start(int founders, Map<String, String> configs) throws Exception {
+    private TestCluster cluster(int founders) throws Exception {
         Files.createDirectory(bucket());
-        nodes = new TestCluster(folder, founders)
+        return new TestCluster(folder, founders)
                 .with(Map.of(
-                        "remote.url",
-                        "file://" + bucket(),
-                        "remote.delete.delay.ms",
-                        "1000",
-                        "retention.check.interval.ms",
-                        "200",
-                        "checkpoint.interval.ms",
-                        String.valueOf(checkpointIntervalMs)))
+                        "remote.url", "file://" + bucket(),
+                        "remote.delete.delay.ms", "1000",
+                        "retention.check.interval.ms", "200",
+                        "checkpoint.interval.ms", "1000"))
+                .with(settings)
                 .withKafka()
                 .start();
-        orders = TestClient.partition(nodes.create("orders", 1, founders, configs), 0);
-        nodes.awaitStable();
+    }
+
+    private void start(int founders, Map<String, String> configs) throws Exception {
+        nodes = cluster(founders);
+        orders = nodes.createPartition("orders", configs);
+    }
+
+    private void share(Map<String, String> configs) throws Exception {
+        folder = sharedFolder;
+        shared = shared == null ? cluster(1) : shared;
+        nodes = shared;
+        orders = nodes.createPartition("orders", configs);
     }
 
     @AfterEach
     void stop() {
-        nodes.close();
+        if (nodes == shared) {
+            deleteTopic("orders");
+        } else {
+            nodes.close();
+        }
+    }
+
+    @AfterAll
+    static void stopShared() {
+        if (shared != null) {
+            shared.close();
+            shared = null;
+        }
     }
 
     @Test
@@ -168,6 +194,7 @@ class TieredClusterTest {
         assertThat(readAll()).isEqualTo(acknowledged);
     }
 
+    @LongRunning("waits until an outage is reported; TieringProgressProperties has the rule")
     @Test
     void aBucketThatIsDownStopsOnlyTheReadersOfOldRecords() throws Exception {
         start(3, TIERED);
@@ -193,7 +220,7 @@ class TieredClusterTest {
     /** After a crash the replica starts from that checkpoint. */
     @Test
     void noSegmentIsDeletedBeforeADurableCheckpointListsItsObject() throws Exception {
-        checkpointIntervalMs = 600_000;
+        settings.put("checkpoint.interval.ms", "600000");
         start(1, TIERED);
         produce();
         leaveTheDisks();
@@ -209,7 +236,7 @@ class TieredClusterTest {
 
     @Test
     void aDamagedObjectIsWrittenAgainBeforeItsRecordsLeaveTheDisk() throws Exception {
-        start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));
+        share(Map.of("remote.storage.enable", "true", "segment.ms", "1"));
         produce();
         eventually().until(() -> uploadedEnd() == 1);
         Path object = objects().get(0);
@@ -227,6 +254,7 @@ class TieredClusterTest {
     }
 
     /** Nobody reads the object after it has rotted, so only the deletion of the old replica can notice that. */
+    @LongRunning("rebuilds a replica of three")
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anObjectIsWrittenAgainFromTheRetiredCopyThatHasItsLastIntactRecords(boolean missing) throws Exception {
@@ -249,6 +277,7 @@ class TieredClusterTest {
         assertThat(readAll()).isEqualTo(acknowledged);
     }
 
+    @LongRunning("rebuilds a replica of three, and waits until an outage is reported")
     @Test
     void aRetiredCopyOutlastsAnOutageOfTheBucket() throws Exception {
         leaveOnlyNode3WithTheFirstRecord();
@@ -268,6 +297,7 @@ class TieredClusterTest {
      * As with a bad sector, or an archived object, the store fails without saying that the object is missing. The retired copy does not come
      * from a rebuild, because the source of a seed keeps its segments for a minute; see {@code RaftLogHolds}.
      */
+    @LongRunning("waits until the failure is reported; TieringProgressProperties has the rule")
     @Test
     void anUnreadableObjectHoldsUpOnlyTheDeletionOfTheRetiredCopy() throws Exception {
         start(1, Map.of("segment.ms", "1"));
@@ -275,26 +305,11 @@ class TieredClusterTest {
         tierAndStopWithARetiredCopyOf(0);
         Path index = objects(".index").get(0);
         Path saved = Files.copy(index, folder.resolve("saved"));
-        Files.move(Files.createSymbolicLink(folder.resolve("loop"), index), index, StandardCopyOption.ATOMIC_MOVE);
+        replaceByALoop(index);
 
-        var logger = (Logger) LoggerFactory.getLogger("io.raftlog.broker.storage.Tiering");
-        var log = new ListAppender<ILoggingEvent>();
-        log.list = new CopyOnWriteArrayList<>();
-        log.start();
-        logger.addAppender(log);
-        logger.setLevel(Level.INFO);
-        try {
-            nodes.startNode(1);
+        nodes.startNode(1);
 
-            // The second read shows that the failure of the first was not taken for a verification.
-            eventually()
-                    .untilAsserted(() -> assertThat(List.copyOf(log.list))
-                            .filteredOn(line -> line.getMessage().startsWith("cannot verify"))
-                            .hasSizeGreaterThan(1));
-        } finally {
-            logger.setLevel(null);
-            logger.detachAppender(log);
-        }
+        awaitNotice(1, "cannot use the bucket: orders/0");
         for (int round = 0; round < 3; round++) {
             leaveTheDisks();
         }
@@ -304,6 +319,7 @@ class TieredClusterTest {
         eventually().until(() -> !hasRetiredCopy(1));
     }
 
+    @LongRunning("restarts a node with a retired copy")
     @Test
     void onlyThePartsOfAnObjectWithTheRecordsOfARetiredCopyAreVerified() throws Exception {
         start(1, Map.of("segment.ms", "1"));
@@ -359,7 +375,7 @@ class TieredClusterTest {
 
     @Test
     void aLostObjectIsNoticedBeforeAConsumerNeedsItAndResetsNoOffset() throws Exception {
-        start(1, TIERED);
+        share(TIERED);
         produce();
         leaveTheDisks();
         Files.delete(objects().get(0));
@@ -372,7 +388,7 @@ class TieredClusterTest {
 
     @Test
     void aDamagedLocalBatchIsRepairedFromTheBucket() throws Exception {
-        start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));
+        share(Map.of("remote.storage.enable", "true", "segment.ms", "1"));
         produce();
         eventually().until(() -> uploadedEnd() == 1);
 
@@ -438,7 +454,7 @@ class TieredClusterTest {
 
     @Test
     void theRestOfALostObjectIsUploadedFromTheDiskAfterTheTrim() throws Exception {
-        start(1, Map.of("segment.ms", "1"));
+        share(Map.of("segment.ms", "1"));
         for (long end = 1; end <= 3; end++) {
             produce();
             long rolled = end;
@@ -465,7 +481,7 @@ class TieredClusterTest {
 
     @Test
     void anObjectThatIsLargerThanTheHeapIsOnlyDamaged() throws Exception {
-        start(1, TIERED);
+        share(TIERED);
         produce();
         leaveTheDisks();
         eventually().until(() -> uploadedEnd() == 2);
@@ -500,11 +516,8 @@ class TieredClusterTest {
         PartitionId other = TestClient.partition(nodes.create("other", 1, 1, TIERED), 0);
         nodes.append(other, "value");
         eventually().until(() -> Catalog.list(store).size() == 2);
-        for (String topic : List.of("orders", "other")) {
-            nodes.anyClient()
-                    .cluster()
-                    .deleteTopic(DeleteTopicRequest.newBuilder().setName(topic).build());
-        }
+        deleteTopic("orders");
+        deleteTopic("other");
         eventually().until(() -> Catalog.list(store).size() == 1);
         assertThat(hasObjectFrom(1)).as("the claimed object").isTrue();
 
@@ -516,7 +529,7 @@ class TieredClusterTest {
 
     @Test
     void retentionCoversTheBucketAndSparesWhatAnotherHistoryHasUploaded() throws Exception {
-        start(1, TIERED);
+        share(TIERED);
         produce();
         leaveTheDisks();
         Path abandoned = Files.copy(
@@ -568,7 +581,7 @@ class TieredClusterTest {
 
     @Test
     void aManifestThatARollbackHasLeftIsReported() throws Exception {
-        start(1, TIERED);
+        share(TIERED);
         produce();
         leaveTheDisks();
 
@@ -689,7 +702,7 @@ class TieredClusterTest {
 
     @Test
     void onlyTheSegmentsBeyondTheCopyLagAreUploaded() throws Exception {
-        start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1", "remote.copy.lag.ms", "3600000"));
+        share(Map.of("remote.storage.enable", "true", "segment.ms", "1", "remote.copy.lag.ms", "3600000"));
         for (int records = 1; records <= 2; records++) {
             produce();
             eventually().until(() -> segments(1).last() == nodes.endOffset(orders));
@@ -703,7 +716,7 @@ class TieredClusterTest {
 
     @Test
     void endingTieringNeedsConsentAndDeletesWhatIsOnlyInTheBucket() throws Exception {
-        start(1, TIERED);
+        share(TIERED);
         produce();
         leaveTheDisks();
 
@@ -719,7 +732,7 @@ class TieredClusterTest {
     @LongRunning("waits for tiering, and then for compaction")
     @Test
     void aTopicThatWasTieredIsCompacted() throws Exception {
-        start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));
+        share(Map.of("remote.storage.enable", "true", "segment.ms", "1"));
         try (var producer = new KafkaProducer<>(kafka(Map.of()), new StringSerializer(), new StringSerializer())) {
             producer.send(new ProducerRecord<>("orders", "key", "old"));
             producer.send(new ProducerRecord<>("orders", "key", "new"));
@@ -733,9 +746,237 @@ class TieredClusterTest {
         eventually().untilAsserted(() -> assertThat(readAll()).containsExactly("1=new"));
     }
 
+    @Test
+    void healthFailsWhileAnObjectIsArchived() throws Exception {
+        share(TIERED);
+        produce();
+        produce();
+        eventually().until(() -> uploadedEnd() == 2);
+        produce();
+        leaveTheDisks();
+        // It is not the oldest object, which the sweep reads by itself.
+        Path object =
+                objects().stream().filter(each -> !hasBase(each, 0)).findFirst().orElseThrow();
+        long offset = Long.parseLong(object.getFileName().toString().substring(0, 20));
+        Path saved = Files.copy(object, folder.resolve("archived"));
+        replaceByALoop(object);
+
+        assertThat(fetch(offset).getError().getCode()).isEqualTo(ErrorCode.BUCKET_UNAVAILABLE.id());
+
+        awaitNotice(1, "orders/0: consumers cannot read the offsets " + offset + " to ");
+        assertThat(nodes.status(1).getNoticesList())
+                .extracting(Notice::getCode)
+                .containsExactly(ErrorCode.BUCKET_UNAVAILABLE.id());
+        leaveTheDisks();
+        Files.move(saved, object, StandardCopyOption.ATOMIC_MOVE);
+        eventually().until(() -> nodes.status(1).getNoticesCount() == 0);
+    }
+
+    /** The object is then listed with its size, and reading it fails without saying that it is missing. */
+    private void replaceByALoop(Path object) throws IOException {
+        Path target = Path.of("./".repeat((int) Files.size(object)) + object.getFileName());
+        Files.move(Files.createSymbolicLink(folder.resolve("loop"), target), object, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    @LongRunning("waits for the timeout of an upload")
+    @Test
+    void aHungUploadIsReported() throws Exception {
+        settings.put("remote.delete.delay.ms", "86400000");
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+        awaitManifestUpTo(2);
+        Path manifest = manifests().getFirst();
+        Path pipe = folder.resolve("pipe");
+        run("mkfifo", pipe.toString());
+        Files.move(pipe, manifest, StandardCopyOption.ATOMIC_MOVE);
+
+        produce();
+
+        eventually().atMost(Duration.ofMinutes(2)).until(() -> nodes.status(1).getNoticesCount() > 0);
+        awaitNotice(1, "a request does not finish");
+        Files.move(manifest, pipe);
+        Files.write(pipe, new byte[0]);
+        eventually().until(() -> uploadedEnd() == 3 && nodes.status(1).getNoticesCount() == 0);
+    }
+
+    /** Waits until the only manifest says that the uploads up to this offset are committed. */
+    private void awaitManifestUpTo(long endOffset) {
+        var store = new DirectoryStore(bucket());
+        var id = io.raftlog.model.PartitionId.fromUuid(NodeFiles.groupOf(orders));
+        var objects = new RemoteLog(new Bucket(() -> store, Bucket.NONE.cache()), id);
+        eventually()
+                .ignoreExceptions()
+                .until(() -> objects.manifests().size() == 1
+                        && objects.read(objects.manifests().getFirst())
+                                        .getLineage()
+                                        .getCommittedEndOffset()
+                                == endOffset);
+    }
+
+    /** The original has stopped, so its claims lapse, and only its manifest protects its objects. */
+    @Test
+    void aCloneDeletesNothingOfItsOriginal() throws Exception {
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+        nodes.stop(1);
+        nodes.files(1).takeSnapshot();
+        nodes.startNode(1);
+        produce();
+        leaveTheDisks();
+        awaitManifestUpTo(4);
+        nodes.stop(1);
+        List<Path> original = objects("/0000");
+        Path manifest = manifests().getLast();
+
+        nodes.files(1).restoreSnapshot();
+        nodes.startNode(1);
+        for (int i = 0; i < 3; i++) {
+            nodes.append(orders, "of the clone");
+        }
+        eventually().until(() -> uploadedEnd() == 5);
+        List<Path> all = objects();
+        trim(5);
+
+        awaitNotice(1, manifest.getFileName().toString());
+        eventually()
+                .alias("the clone's own objects expire")
+                .until(() -> !objects().containsAll(all));
+        deleteTopic("orders");
+        awaitNotice(1, "the objects of the deleted topic orders stay");
+        assertThat(objects(""))
+                .as("the objects of the original")
+                .containsAll(original)
+                .contains(manifest);
+    }
+
+    @Test
+    void aBucketThatIsWrongForOnePartitionGetsNoUploadsOfAnother() throws Exception {
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+        PartitionId other = nodes.createPartition("other", TIERED);
+        Path wrong = Files.createDirectory(folder.resolve("wrong"));
+        nodes.stop(1);
+        nodes.launch(1, Map.of("remote.url", "file://" + wrong)).ready().get();
+
+        nodes.append(other, "value");
+
+        awaitNotice(1, "raftlog topic trim orders --partition 0 --before 1 --apply");
+        eventually().until(() -> segments(1, other).last() == 1);
+        eventually().during(Duration.ofSeconds(1)).until(() -> !Files.exists(wrong.resolve("topics")));
+        trim(1);
+        eventually().until(() -> Catalog.list(new DirectoryStore(wrong)).size() == 2);
+    }
+
+    @LongRunning("recovers from a lost checkpoint")
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEmptyBucketMovesNoLogStartAfterARecovery(boolean isGone) throws Exception {
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+        nodes.stop(1);
+        nodes.files(1).loseCheckpoint(NodeFiles.groupOf(orders));
+        Path away = Files.move(bucket().resolve("topics"), folder.resolve("away"));
+        nodes.launch(1);
+        recover();
+
+        awaitNotice(
+                1, "Or confirm that the log begins there: raftlog topic trim orders --partition 0 --before 1 --apply");
+        assertThat(fetch(0).getError().getCode()).isEqualTo(ErrorCode.BUCKET_UNAVAILABLE.id());
+        assertThat(bucket().resolve("topics")).doesNotExist();
+
+        if (isGone) {
+            trim(1);
+            eventually().until(() -> hasObjectFrom(1) && nodes.status(1).getNoticesCount() == 0);
+            assertThat(TestClient.read(fetch(1).getBatches())).containsExactly(acknowledged.get(1));
+        } else {
+            Files.move(away, bucket().resolve("topics"));
+            assertThat(readAll()).isEqualTo(acknowledged);
+        }
+    }
+
+    private void recover() {
+        var cluster = nodes.client(1).cluster();
+        eventually().ignoreExceptions().until(() -> {
+            RecoverResponse plan = cluster.recover(RecoverRequest.getDefaultInstance());
+            var apply = RecoverRequest.newBuilder().setPlanId(plan.getPlanId()).setApply(true);
+            return plan.getPartitionsCount() == 1
+                    && !cluster.recover(apply.build()).hasError();
+        });
+    }
+
+    /** The leader's upload ends beyond the records of node 3, and the entry that lists it follows those that node 3 refuses. */
+    @LongRunning("fills three file systems")
+    @Timeout(600)
+    @Test
+    void theNodeThatFillsFirstInAnOutageRecoversByItself() throws Exception {
+        assumeTrue("root".equals(System.getProperty("user.name")), "mounting needs root");
+        List<Path> volumes = new ArrayList<>();
+        try {
+            for (int node = 1; node <= 3; node++) {
+                Path volume = Files.createDirectory(folder.resolve("node-" + node));
+                run("mount", "-t", "tmpfs", "-o", "size=" + (node == 3 ? 120 : 180) + "m", "node", volume.toString());
+                volumes.add(volume);
+            }
+            settings.put("disk.ballast.bytes", "0");
+            start(3, Map.of("remote.storage.enable", "true", "local.retention.ms", "21600000"));
+            nodes.move("orders", 0, List.of(1, 2, 3));
+            nodes.awaitStable();
+            Files.move(bucket(), folder.resolve("away"));
+            String value = "x".repeat(500_000);
+            eventually()
+                    .atMost(Duration.ofMinutes(2))
+                    .until(() -> nodes.client(nodes.leaderOf(orders))
+                                    .produce(orders, TestClient.batch(nodes.newProducerId(), 0, value))
+                                    .getError()
+                                    .getCode()
+                            == ErrorCode.STORAGE_FULL.id());
+            long end = nodes.endOffset(orders);
+            assertThat(nodes.replica(3, orders).orElseThrow().getHighWatermark())
+                    .isLessThan(end);
+
+            Files.move(folder.resolve("away"), bucket());
+
+            eventually()
+                    .alias("node 3 catches up")
+                    .until(() -> nodes.replica(3, orders)
+                            .filter(replica -> replica.getHighWatermark() >= end)
+                            .isPresent());
+            eventually()
+                    .until(() -> nodes.runningIds().stream()
+                            .allMatch(node -> nodes.status(node).getNoticesCount() == 0));
+            nodes.restartAll();
+            nodes.move("orders", 0, List.of(3, 1, 2));
+            eventually().until(() -> nodes.leaderOf(orders) == 3);
+            assertThat(readAll()).hasSize((int) nodes.endOffset(orders));
+        } finally {
+            nodes.close();
+            for (Path volume : volumes) {
+                run("umount", "--lazy", volume.toString());
+            }
+        }
+    }
+
+    private static void run(String... command) throws Exception {
+        assertThat(new ProcessBuilder(command).inheritIO().start().waitFor())
+                .as("%s", List.of(command))
+                .isZero();
+    }
+
+    private void deleteTopic(String name) {
+        var request = DeleteTopicRequest.newBuilder().setName(name).build();
+        assertThat(nodes.anyClient().cluster().deleteTopic(request).hasError()).isFalse();
+    }
+
+    private static boolean hasBase(Path object, long baseOffset) {
+        return object.getFileName().toString().startsWith("%020d".formatted(baseOffset));
+    }
+
     private boolean hasObjectFrom(long baseOffset) throws IOException {
-        return objects().stream()
-                .anyMatch(object -> object.getFileName().toString().startsWith("%020d".formatted(baseOffset)));
+        return objects().stream().anyMatch(object -> hasBase(object, baseOffset));
     }
 
     private void produce() {
@@ -758,9 +999,13 @@ class TieredClusterTest {
 
     /** The base offsets of a node's segment files. */
     private NavigableSet<Long> segments(int nodeId) {
+        return segments(nodeId, orders);
+    }
+
+    private NavigableSet<Long> segments(int nodeId, PartitionId partition) {
         String[] names = nodes.files(nodeId)
                 .root()
-                .resolve("partitions/" + NodeFiles.groupOf(orders))
+                .resolve("partitions/" + NodeFiles.groupOf(partition))
                 .toFile()
                 .list();
         return Stream.of(Objects.requireNonNull(names))

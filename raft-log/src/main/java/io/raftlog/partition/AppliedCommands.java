@@ -1,7 +1,9 @@
 package io.raftlog.partition;
 
+import io.raftlog.log.remote.RemoteHistory;
 import io.raftlog.log.remote.RemoteSegments;
 import io.raftlog.partition.queue.PartitionQueues;
+import io.raftlog.partition.v1.UploadsRequest;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.record.RecordBatch;
 import java.util.Collections;
@@ -16,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * The applied state of a partition, with the position of the last applied Raft entry. State and position change
  * atomically, so a snapshot of them is consistent and no command is applied twice.
  *
- * <p>Thread-safe; changed by the apply thread alone.
+ * <p>Thread-safe; changed by the apply thread alone, except in {@link #listEarly}.
  */
 final class AppliedCommands {
     private static final Comparator<EpochStart> BY_START_OFFSET = Comparator.comparingLong(EpochStart::startOffset);
@@ -67,7 +69,11 @@ final class AppliedCommands {
     }
 
     private boolean isApplied(EntryPosition at) {
-        return position != null && at.index() <= position.index();
+        return isApplied(at.index());
+    }
+
+    private boolean isApplied(long index) {
+        return position != null && index <= position.index();
     }
 
     /** The last applied entry; empty before the first. */
@@ -167,10 +173,39 @@ final class AppliedCommands {
         return remote;
     }
 
-    /** The log start offset and the remote segments at one moment. */
-    record Start(long offset, RemoteSegments remote) {}
+    /** What tiering needs of the state, at one moment. */
+    synchronized RemoteHistory.Log bounds() {
+        return new RemoteHistory.Log(logStartOffset, nextOffset, remote);
+    }
 
-    synchronized Start start() {
-        return new Start(logStartOffset, remote);
+    /** Describes this state to a leader, which answers with {@link #uploadsFor}. */
+    synchronized UploadsRequest uploadsRequest() {
+        return UploadsRequest.newBuilder()
+                .setAppliedIndex(position == null ? -1 : position.index())
+                .setRemoteEndOffset(remote.endOffset())
+                .setNextOffset(nextOffset)
+                .setLastEpoch(epochOf(nextOffset - 1))
+                .setTruncatedTerm(state.truncatedTerm())
+                .build();
+    }
+
+    /** Returns none unless the follower's state precedes this one: it will delete its records because the objects have the same. */
+    synchronized RemoteSegments uploadsFor(UploadsRequest follower) {
+        return isApplied(follower.getAppliedIndex())
+                        && follower.getTruncatedTerm() == state.truncatedTerm()
+                        && follower.getLastEpoch() != RecordBatch.NO_LEADER_EPOCH
+                        && follower.getLastEpoch() == epochOf(follower.getNextOffset() - 1)
+                ? remote.uploadsFor(follower.getRemoteEndOffset(), follower.getNextOffset())
+                : RemoteSegments.NONE;
+    }
+
+    /** Lists a leader's answer, unless the state has changed since the request. Returns whether the list has grown. */
+    synchronized boolean listEarly(UploadsRequest request, RemoteSegments uploads) {
+        if (uploads.endOffset() <= remote.endOffset() || remote.startLost() || !request.equals(uploadsRequest())) {
+            return false;
+        }
+        state.listEarly(uploads);
+        remote = state.remote();
+        return true;
     }
 }

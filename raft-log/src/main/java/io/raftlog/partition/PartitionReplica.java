@@ -424,7 +424,7 @@ public final class PartitionReplica implements LocalPartition {
             return CompletableFuture.completedFuture(new AppendResult.Refused(Refusal.of(
                     ErrorCode.OFFSET_OUT_OF_RANGE, "offset " + offset + " is beyond the end " + highWatermark)));
         }
-        return propose(new AdvanceLogStart(term, offset));
+        return propose(tiering.giveUpLostStart(term, offset).orElseGet(() -> new AdvanceLogStart(term, offset)));
     }
 
     /**

@@ -151,6 +151,11 @@ final class PartitionState {
         return remote;
     }
 
+    /** See {@link RemoteSegments#withEarly}. */
+    void listEarly(RemoteSegments uploads) {
+        remote = remote.withEarly(uploads);
+    }
+
     /** First offset of the log. */
     long logStartOffset() {
         return logStartOffset;

@@ -630,9 +630,12 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     @Override
     public boolean awaitsPurge() {
-        return hasTruncatedEntries
-                || obsoleteBelow() > firstReplicatedOffset
-                || wantedRemoteOnly > Math.max(files.remoteOnlyLimit().get(), logStartOffset());
+        return hasTruncatedEntries || obsoleteBelow() > firstReplicatedOffset || isCheckpointOutdated();
+    }
+
+    @Override
+    public boolean isCheckpointOutdated() {
+        return wantedRemoteOnly > Math.max(files.remoteOnlyLimit().get(), logStartOffset());
     }
 
     /**

@@ -1,10 +1,12 @@
 package io.raftlog.partition;
 
+import com.google.common.collect.Range;
 import io.raftlog.log.BatchSource;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.TieringPolicy;
-import io.raftlog.log.disk.IoThrottle;
+import io.raftlog.log.remote.Claims;
 import io.raftlog.log.remote.DamagedObjectException;
+import io.raftlog.log.remote.RemoteHistory;
 import io.raftlog.log.remote.RemoteLog;
 import io.raftlog.log.remote.RemoteReadException;
 import io.raftlog.log.remote.RemoteSegment;
@@ -13,74 +15,61 @@ import io.raftlog.log.remote.RemoteUpload;
 import io.raftlog.log.remote.SegmentCopies;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.ChangeRemote;
+import io.raftlog.partition.TieringProgress.State;
 import io.raftlog.partition.v1.RemoteChange;
-import io.raftlog.partition.v1.RemoteManifest;
+import io.raftlog.partition.v1.StoredRemoteSegments;
 import io.raftlog.partition.v1.TieredTopic;
+import io.raftlog.partition.v1.UploadsRequest;
+import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.RaftGroupHandle;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
 import java.util.function.LongToIntFunction;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves a replica's records to the bucket; see {@code docs/design/tiering.md}. The leader uploads, and lists each upload with a Raft command.
- * Each replica deletes a local segment only after it has itself read the same records from the bucket.
+ * Carries out the {@linkplain TieringProgress.Action actions} of one replica; see {@code docs/design/tiering.md}. The leader uploads, and lists
+ * each upload with a Raft command. Each replica deletes a local segment only after it has itself read the same records from the bucket.
  *
- * <p>Thread-safe, but only one thread at a time may call {@link #advance}, {@link #check}, {@link #verify} and {@link #sweep}. These block, and
- * throw {@link io.raftlog.log.LogClosedException} if a seed replaces the files meanwhile.
+ * <p>Thread-safe, but only one thread at a time may run actions. These block, return whether more work is likely, and throw
+ * {@link io.raftlog.log.LogClosedException} if a seed replaces the files meanwhile. The other methods are cheap.
  */
 public final class ReplicaTiering {
     /** The cluster level from which a partition may have remote segments. */
     public static final int LEVEL = 2;
+
+    /** The cluster level from which all replicas can continue a list that has {@linkplain RemoteSegments#withEarly early} segments. */
+    private static final int EARLY_LEVEL = 3;
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaTiering.class);
 
     /** While the heap for segments is scarce, an upload waits until it has this fraction of what is in the bucket. */
     private static final int UPLOAD_FRACTION = 16;
 
-    /**
-     * What the node knows.
-     *
-     * @param topic describes the topic for a restore
-     * @param generationOf the number of recoveries from a lost majority before a term
-     * @param diskIsShort whether uploaded segments are deleted regardless of the local retention
-     * @param uploads limits the rate of uploads
-     * @param copies the partition's other replicas and its retired copies, from which damaged objects are written again
-     */
-    public record Context(
-            Supplier<TieredTopic> topic,
-            LongToIntFunction generationOf,
-            boolean diskIsShort,
-            IoThrottle uploads,
-            List<BatchSource> copies,
-            long nowMs) {}
+    private static final Range<Long> NO_OFFSETS = Range.closedOpen(0L, 0L);
 
-    /** A manifest that this replica has written. */
-    private record Written(long term, int sequence, String key, TieredTopic topic, AppliedCommands.Start start) {}
+    /** Blocks until the node allows an upload, or throws. */
+    @FunctionalInterface
+    public interface UploadGate {
+        void admit(int bytes) throws IOException;
+    }
 
     private final PartitionId id;
     private final PartitionStateMachine machine;
     private final LogMaintainer maintainer;
 
-    private volatile @Nullable Written manifest;
+    /** The objects of the term in which this replica has last listed them; null if it was a follower then. */
+    private volatile @Nullable RemoteHistory history;
 
-    /** The term in which this replica, as the leader, has last listed the bucket. */
-    private volatile long checkedTerm;
-
-    /** Whether the bucket has nothing of the partition, although some records are only there. It is probably another bucket. */
-    private volatile boolean isForeign;
-
-    private volatile Optional<String> unlisted = Optional.empty();
+    private volatile Optional<String> foreignObjects = Optional.empty();
 
     /** The offset below which the local segments are due for deletion. */
     private volatile long localStartWanted;
@@ -91,50 +80,91 @@ public final class ReplicaTiering {
         this.maintainer = maintainer;
     }
 
-    /** Whether the replica has anything to do with the bucket. Cheap. */
+    /** Whether the replica has anything to do with the bucket. */
     public boolean isActive() {
         return maintainer.tiering().isEnabled() || machine.applied().remote().hasUploaded();
     }
 
     /** Whether the replica needs the bucket to lead. */
     public boolean needsBucket() {
-        return maintainer.tiering().isEnabled()
-                || machine.tieredLog().remoteSegmentOf(machine.logStartOffset()).isPresent();
+        return maintainer.tiering().isEnabled() || hasRemoteOnly();
     }
 
-    /** The offset for the node's {@linkplain io.raftlog.log.remote.Claims claim}. */
-    public long firstNeededOffset() {
-        AppliedCommands.Start start = machine.applied().start();
-        return start.remote().startLost() ? 0 : start.offset();
+    private boolean hasRemoteOnly() {
+        return machine.tieredLog().remoteSegmentOf(machine.logStartOffset()).isPresent();
     }
 
-    /** Throws while the log start offset may still move back, so that no consumer takes the older records for deleted. */
+    /** @param hasUnverified whether a retired copy waits for {@link #verify} */
+    public TieringProgress.Replica describe(boolean hasUnverified) {
+        RemoteSegments remote = machine.applied().remote();
+        return new TieringProgress.Replica(
+                leaderTerm(),
+                remote.startLost(),
+                hasRemoteOnly(),
+                !damage().isEmpty(),
+                hasUnverified,
+                machine.remote().failedDownloads().first(remote));
+    }
+
+    /** The term in which this replica leads and has applied all earlier entries; otherwise 0. */
+    private long leaderTerm() {
+        PartitionLeader leader = machine.leader();
+        return leader == null ? 0 : leader.term();
+    }
+
+    /** What the node claims for this replica. */
+    public Claims.Need need() {
+        RemoteHistory.Log bounds = machine.applied().bounds();
+        return bounds.remote().startLost()
+                ? new Claims.Need(0, Claims.Need.ALL_TERMS)
+                : new Claims.Need(
+                        bounds.startOffset(),
+                        machine.applied().position().map(EntryPosition::term).orElse(Claims.Need.ALL_TERMS));
+    }
+
+    /** Whether the log start offset may still move back, because a recovery has lost the list of remote segments. */
+    public boolean awaitsLogStart() {
+        return machine.applied().remote().startLost() && maintainer.tiering().isEnabled();
+    }
+
+    /** Throws while the replica {@link #awaitsLogStart}, so that no consumer takes the older records for deleted. */
     void requireLogStart() throws RemoteReadException {
-        if (machine.applied().remote().startLost() && maintainer.tiering().isEnabled()) {
+        if (awaitsLogStart()) {
             throw new RemoteReadException("the list of remote segments is being restored after a recovery");
         }
     }
 
-    /** Reads no disk. */
+    /** The command for a trim to the first local offset, if that ends the wait for older records. */
+    Optional<PartitionLogCommand> giveUpLostStart(long term, long offset) {
+        return awaitsLogStart() && offset == machine.logStartOffset()
+                ? Optional.of(restore(term, RemoteSegments.NONE.toRestore(offset, offset)))
+                : Optional.empty();
+    }
+
+    private static ChangeRemote restore(long term, RemoteChange.Restored restored) {
+        return new ChangeRemote(
+                term, RemoteChange.newBuilder().setRestored(restored).build());
+    }
+
     public RemoteStatus status() {
         OpenFiles files = machine.openFiles();
-        AppliedCommands.Start start = files.applied().start();
-        RemoteSegments remote = start.remote();
+        RemoteHistory.Log bounds = files.applied().bounds();
+        RemoteSegments remote = bounds.remote();
         return new RemoteStatus(
                 maintainer.tiering().isEnabled(),
-                Math.max(start.offset(), files.log().startOffset()),
+                Math.max(bounds.startOffset(), files.log().startOffset()),
                 remote.endOffset(),
                 remote.sizeBytes(),
                 maintainer.tiering().mode() == TieringPolicy.Mode.ON
-                        ? pendingBytes(files.log(), start, files.log().endOffset())
+                        ? pendingBytes(files.log(), bounds, files.log().endOffset())
                         : 0);
     }
 
     /** The bytes of the sealed segments below an offset that are not uploaded. */
-    private static long pendingBytes(PartitionLog log, AppliedCommands.Start start, long below) {
+    private static long pendingBytes(PartitionLog log, RemoteHistory.Log bounds, long below) {
         return Math.max(
                 0,
-                log.bytesFrom(Math.max(start.offset(), start.remote().endOffset()))
+                log.bytesFrom(Math.max(bounds.startOffset(), bounds.remote().endOffset()))
                         - log.bytesFrom(log.segmentBaseOf(below)));
     }
 
@@ -145,7 +175,7 @@ public final class ReplicaTiering {
                 && log.segmentBaseOf(Math.min(localStartWanted, log.endOffset() - 1)) > log.startOffset();
     }
 
-    /** The segments that this replica has found missing or damaged, each with the reason. Cheap if there are none. */
+    /** The segments that this replica has found missing or damaged, each with the reason. */
     public NavigableMap<RemoteSegment, String> damage() {
         return machine.remote().damage(machine.applied().remote());
     }
@@ -161,105 +191,177 @@ public final class ReplicaTiering {
     }
 
     /** Describes the objects that this leader neither lists nor may delete, as of its last sweep. */
-    public Optional<String> unlisted() {
-        return machine.leaderTerm() == 0 ? Optional.empty() : unlisted;
-    }
-
-    /** Deletes up to one upload's worth of local segments, and makes one upload. Returns whether more work is likely. */
-    public boolean advance(Context context) throws IOException {
-        PartitionLeader leader = machine.leader();
-        long term = leader == null ? 0 : leader.term();
-        if (term != 0 && term != checkedTerm) {
-            unlisted = Optional.empty();
-            check(context);
-            checkedTerm = term;
-        }
-        if (isForeign) {
-            throw new IOException(machine.remote().urlOf("") + " has none of the objects of partition " + id
-                    + ", so it may be the wrong bucket, and gets no uploads of that partition");
-        }
-        OpenFiles files = machine.openFiles();
-        if (files.applied().remote().startLost()) {
-            return term != 0 && maintainer.tiering().isEnabled() && restoreStart(term, files);
-        }
-        boolean deleted = deleteLocal(files, context);
-        if (term == 0) {
-            return deleted;
-        }
-        boolean uploaded = replaceFirst(term, files, context) || upload(term, files, context);
-        writeManifest(term, files.applied().start(), context);
-        return deleted || uploaded;
-    }
-
-    private boolean upload(long term, OpenFiles files, Context context) throws IOException {
-        PartitionLog log = files.log();
-        long stable = files.applied().lastStableOffset();
-        long committedEnd = files.applied().nextOffset();
-        AppliedCommands.Start start = files.applied().start();
-        long from = Math.max(start.offset(), start.remote().endOffset());
-        TieringPolicy policy = maintainer.tiering();
-        long due = policy.hasCopyLag() && !context.diskIsShort()
-                ? Math.min(stable, policy.uploadEndOffset(log.segments(), context.nowMs()))
-                : stable;
-        long to = log.segmentBaseOf(due);
-        if (policy.mode() != TieringPolicy.Mode.ON
-                || to <= from
-                || files.writes().hasUnwrittenBelow(committedEnd)) {
-            return false;
-        }
-        if (!maintainer.isBelowRemoteLimit()
-                && !context.diskIsShort()
-                && pendingBytes(log, start, due)
-                        < Math.min(RemoteUpload.MAX_BYTES / 2, start.remote().sizeBytes() / UPLOAD_FRACTION)) {
-            return false;
-        }
-        return upload(term, files, from, to, context);
+    public Optional<String> foreignObjects() {
+        return leading().flatMap(_ -> foreignObjects);
     }
 
     /**
-     * Uploads the rest of a damaged first segment, once the log start offset has passed the part that the disk lacks. Unless another copy has
-     * that part, {@link #rewrite} cannot restore the segment, and it would keep all later records on the disks.
+     * The segments with records in a range that this replica has only in the bucket.
+     *
+     * @param from inclusive
+     * @param to exclusive
+     * @throws RemoteReadException if the list is not known at the moment
      */
-    private boolean replaceFirst(long term, OpenFiles files, Context context) throws IOException {
-        AppliedCommands.Start start = files.applied().start();
-        long localStart = files.log().startOffset();
-        Optional<RemoteSegment> first = start.remote().segmentOf(start.offset()).filter(damage()::containsKey);
-        return first.isPresent()
-                && first.get().baseOffset() < localStart
-                && localStart <= start.offset()
-                && !files.writes().hasUnwrittenBelow(files.applied().nextOffset())
-                && upload(term, files, start.offset(), first.get().endOffset(), context);
+    public List<RemoteSegment> remoteOnly(long from, long to) throws RemoteReadException {
+        requireLogStart();
+        OpenFiles files = machine.openFiles();
+        RemoteHistory.Log bounds = files.applied().bounds();
+        return bounds.remote()
+                .within(
+                        Math.max(from, bounds.startOffset()),
+                        Math.min(to, files.log().startOffset()));
     }
 
-    private boolean upload(long term, OpenFiles files, long from, long to, Context context) throws IOException {
+    /** Answers a follower's {@link #fetchUploads}. Only a leader's list is never early itself. */
+    public StoredRemoteSegments uploadsFor(UploadsRequest follower) {
+        return (leaderTerm() == 0 ? RemoteSegments.NONE : machine.applied().uploadsFor(follower)).toProto();
+    }
+
+    /** The history of this replica, if it still leads in the term in which it has listed the objects. */
+    private Optional<RemoteHistory> leading() {
+        return Optional.ofNullable(history).filter(known -> known.term() == machine.leaderTerm());
+    }
+
+    /**
+     * Lists the partition's objects, and notes the missing ones as {@link #damage}.
+     *
+     * @param generationOf the number of recoveries from a lost majority before a term
+     */
+    public TieringProgress.State list(LongToIntFunction generationOf) throws IOException {
+        RemoteLog remote = machine.remote();
+        long term = leaderTerm();
+        RemoteHistory known = history;
+        if (known == null || known.term() != term) {
+            known = term == 0 ? null : new RemoteHistory(remote, term, generationOf.applyAsInt(term));
+            history = known;
+            foreignObjects = Optional.empty();
+        }
+        if (known != null && awaitsLogStart()) {
+            return findLogStart(term).isPresent() ? State.RESTORING : State.WRONG;
+        }
+        // A follower looks no further, because its list may have segments that have expired long ago.
+        if (known == null && damage().isEmpty() && !remote.manifests().isEmpty()) {
+            return State.IN_USE;
+        }
+        RemoteHistory.Log bounds = machine.applied().bounds();
+        List<RemoteSegment> remoteOnly =
+                bounds.remote().within(bounds.startOffset(), machine.log().startOffset());
+        RemoteLog.Listing listing = remote.list(bounds.remote());
+        boolean isEmpty = listing.segments().isEmpty() && listing.manifests().isEmpty();
+        if (remoteOnly.isEmpty()
+                ? isEmpty && awaitsLogStart()
+                : !RemoteHistory.hasReceived(remote, listing, remoteOnly.getLast())) {
+            return State.WRONG;
+        }
+        if (known != null) {
+            known.classify(listing.manifests(), machine.applied().bounds());
+        }
+        return isEmpty ? State.EMPTY : State.IN_USE;
+    }
+
+    private Optional<RemoteChange.Restored> findLogStart(long term) throws IOException {
+        long lostStart = machine.logStartOffset();
+        return RemoteHistory.restoreStart(
+                machine.remote(), lostStart, machine.applied().epochAt(lostStart, (int) term));
+    }
+
+    /** Moves the log start offset back over the segments that a manifest has before the first local one. */
+    public boolean restoreLogStart() throws IOException {
+        long term = leaderTerm();
+        if (term == 0 || !awaitsLogStart()) {
+            return false;
+        }
+        RemoteChange.Restored restored = findLogStart(term)
+                .orElseThrow(() -> new DamagedObjectException("the manifest with its older records has vanished"));
+        LOG.info(
+                "partition {}: the bucket has its records from offset {} on, and the disk from {} on",
+                id,
+                restored.getLogStartOffset(),
+                machine.log().startOffset());
+        return propose(restore(term, restored));
+    }
+
+    /** Replaces this leader's manifest, if it is outdated. */
+    public boolean writeManifest(TieredTopic topic) throws IOException {
+        Optional<RemoteHistory> led = leading();
+        return led.isPresent()
+                && led.get().writeManifest(topic, machine.applied().bounds());
+    }
+
+    /** Uploads the next remote segment, if one is due, and lists it. */
+    public boolean copySegments(TieredTopic topic, UploadGate gate, boolean diskIsShort, long nowMs)
+            throws IOException {
+        RemoteHistory led = leading().orElse(null);
+        OpenFiles files = machine.openFiles();
+        long committedEnd = files.applied().nextOffset();
+        if (led == null || files.writes().hasUnwrittenBelow(committedEnd)) {
+            return false;
+        }
+        Range<Long> due = restOfDamagedFirst(files);
+        if (due.isEmpty()) {
+            due = candidates(files, diskIsShort, nowMs);
+        }
+        if (due.isEmpty()) {
+            return false;
+        }
         RemoteUpload upload = RemoteUpload.of(
                 files.log(),
-                from,
-                to,
+                due.lowerEndpoint(),
+                due.upperEndpoint(),
                 files.writes().writtenEnd(files.applied().nextOffset()),
-                context.generationOf().applyAsInt(term),
-                context.nowMs());
-        if (!context.uploads().acquire(upload.segment().sizeBytes())) {
-            throw new InterruptedIOException();
-        }
+                led.generation(),
+                nowMs);
+        gate.admit(upload.segment().sizeBytes());
+        led.requireManifest();
         machine.remote().upload(upload);
-        // The manifest comes first, so that it has every segment that any replica may delete.
-        AppliedCommands.Start start = files.applied().start();
-        writeManifest(
-                term,
-                new AppliedCommands.Start(start.offset(), start.remote().plus(upload.segment(), start.offset())),
-                context);
-        return propose(term, RemoteChange.newBuilder().setAdded(upload.segment().toProto()));
+        if (leading().isEmpty()) {
+            return false;
+        }
+        led.writeManifest(topic, files.applied().bounds(), upload.segment());
+        return propose(new ChangeRemote(
+                led.term(),
+                RemoteChange.newBuilder().setAdded(upload.segment().toProto()).build()));
+    }
+
+    /** The offsets of the sealed segments below the last stable offset that are due for upload. */
+    private Range<Long> candidates(OpenFiles files, boolean diskIsShort, long nowMs) throws IOException {
+        PartitionLog log = files.log();
+        long stable = files.applied().lastStableOffset();
+        RemoteHistory.Log bounds = files.applied().bounds();
+        TieringPolicy policy = maintainer.tiering();
+        long from = Math.max(bounds.startOffset(), bounds.remote().endOffset());
+        long due = policy.hasCopyLag() && !diskIsShort
+                ? Math.min(stable, policy.uploadEndOffset(log.segments(), nowMs))
+                : stable;
+        boolean awaitsMore = !maintainer.isBelowRemoteLimit()
+                && !diskIsShort
+                && pendingBytes(log, bounds, due)
+                        < Math.min(RemoteUpload.MAX_BYTES / 2, bounds.remote().sizeBytes() / UPLOAD_FRACTION);
+        return policy.mode() != TieringPolicy.Mode.ON || awaitsMore
+                ? NO_OFFSETS
+                : Range.closedOpen(from, Math.max(from, log.segmentBaseOf(due)));
+    }
+
+    /**
+     * The rest of a damaged first segment, once the log start offset has passed the part that the disk lacks. Unless another copy has that
+     * part, {@link #repair} cannot restore the segment, and it would keep all later records on the disks.
+     */
+    private Range<Long> restOfDamagedFirst(OpenFiles files) {
+        RemoteHistory.Log bounds = files.applied().bounds();
+        long localStart = files.log().startOffset();
+        return bounds.remote()
+                .segmentOf(bounds.startOffset())
+                .filter(damage()::containsKey)
+                .filter(first -> first.baseOffset() < localStart && localStart <= bounds.startOffset())
+                .map(first -> Range.closedOpen(bounds.startOffset(), first.endOffset()))
+                .orElse(NO_OFFSETS);
     }
 
     /** Returns whether the change is committed. If not, this term is over, and the next leader continues from its own state. */
-    private boolean propose(long term, RemoteChange.Builder change) throws IOException {
+    private boolean propose(ChangeRemote change) throws IOException {
         RaftGroupHandle group = machine.group();
         try {
-            group.propose(
-                            PartitionLogCommandCodec.encode(
-                                    new ChangeRemote(term, change.build()), Math.max(LEVEL, group.clusterLevel())),
-                            List.of())
+            group.propose(PartitionLogCommandCodec.encode(change, Math.max(LEVEL, group.clusterLevel())), List.of())
                     .get();
             return true;
         } catch (ExecutionException e) {
@@ -271,64 +373,33 @@ public final class ReplicaTiering {
         }
     }
 
-    /** Replaces this leader's manifest, if it is outdated. */
-    private void writeManifest(long term, AppliedCommands.Start start, Context context) throws IOException {
-        if (!start.remote().hasUploaded() || machine.leaderTerm() != term) {
-            return;
+    /**
+     * Lists the leader's uploads of this follower's records, so that they can leave its disk.
+     *
+     * @param leader returns no segments if it cannot be asked
+     */
+    public boolean fetchUploads(Function<UploadsRequest, StoredRemoteSegments> leader) {
+        if (!maintainer.tiering().isEnabled() || machine.group().clusterLevel() < EARLY_LEVEL) {
+            return false;
         }
-        Written before =
-                Optional.ofNullable(manifest).filter(own -> own.term() == term).orElse(null);
-        TieredTopic topic = context.topic().get();
-        if (before != null && before.topic().equals(topic) && before.start().equals(start)) {
-            return;
-        }
-        int sequence = before == null ? 0 : before.sequence() + 1;
-        RemoteManifest content = RemoteManifest.newBuilder()
-                .setTopic(topic)
-                .setLogStartOffset(start.offset())
-                .setSegments(start.remote().toProto())
-                .build();
-        manifest = new Written(term, sequence, machine.remote().write(content, term, sequence), topic, start);
-        if (before != null) {
-            machine.remote().delete(before.key());
-        }
+        AppliedCommands applied = machine.applied();
+        UploadsRequest request = applied.uploadsRequest();
+        return applied.listEarly(request, RemoteSegments.of(leader.apply(request)));
     }
 
-    /** Takes the segments before the first local one from the newest manifest that can belong to this log. */
-    private boolean restoreStart(long term, OpenFiles files) throws IOException {
-        long lostStart = files.applied().logStartOffset();
-        int firstEpoch = files.applied().epochAt(lostStart, (int) term);
-        RemoteChange.Restored restored = RemoteSegments.NONE.toRestore(lostStart, lostStart);
-        for (RemoteLog.ManifestObject object :
-                machine.remote().list(RemoteSegments.NONE).manifests()) {
-            RemoteManifest found = machine.remote().read(object);
-            RemoteSegments listed = RemoteSegments.of(found.getSegments());
-            // A later epoch at an earlier offset belongs to a history that an earlier recovery has begun without this
-            // copy.
-            if (found.getLogStartOffset() >= lostStart
-                    || listed.segmentOf(lostStart - 1)
-                            .filter(last -> last.firstEpoch() <= firstEpoch)
-                            .isPresent()) {
-                restored = listed.toRestore(found.getLogStartOffset(), lostStart);
-                break;
-            }
-        }
-        LOG.info(
-                "partition {}: the bucket has its records from offset {} on, and the disk from {} on",
-                id,
-                restored.getLogStartOffset(),
-                lostStart);
-        return propose(term, RemoteChange.newBuilder().setRestored(restored));
-    }
-
-    private boolean deleteLocal(OpenFiles files, Context context) throws IOException {
+    /**
+     * Deletes up to one upload's worth of the local segments whose local retention has ended.
+     *
+     * @param diskIsShort whether all uploaded segments are due
+     */
+    public boolean deleteLocalSegments(boolean diskIsShort, long nowMs) throws IOException {
+        OpenFiles files = machine.openFiles();
         TieringPolicy policy = maintainer.tiering();
         PartitionLog log = files.log();
         if (!policy.isEnabled() || log.segmentCount() == 1) {
             return false;
         }
-        localStartWanted =
-                context.diskIsShort() ? Long.MAX_VALUE : policy.localStartOffset(log.segments(), context.nowMs());
+        localStartWanted = diskIsShort ? Long.MAX_VALUE : policy.localStartOffset(log.segments(), nowMs);
         long listed =
                 Math.min(files.applied().remote().endOffset(), files.applied().nextOffset() - 1);
         long due = log.segmentBaseOf(Math.min(localStartWanted, listed));
@@ -346,13 +417,9 @@ public final class ReplicaTiering {
         }
         long verifiedBytes = 0;
         for (RemoteSegment segment : files.applied().remote().within(from, end)) {
-            if (verifiedBytes >= RemoteUpload.MAX_BYTES && log.segmentBaseOf(segment.baseOffset()) > from) {
-                end = log.segmentBaseOf(segment.baseOffset());
-                break;
-            }
-            if (damage().containsKey(segment)) {
-                // Checking it again, and repairing it, is the work of check().
-                end = log.segmentBaseOf(segment.baseOffset());
+            long before = log.segmentBaseOf(segment.baseOffset());
+            if (damage().containsKey(segment) || (verifiedBytes >= RemoteUpload.MAX_BYTES && before > from)) {
+                end = before;
                 break;
             }
             machine.remote().verify(segment, from, end);
@@ -360,21 +427,6 @@ public final class ReplicaTiering {
         }
         log.deleteBefore(end);
         return end > from;
-    }
-
-    /**
-     * The segments with records in a range that this replica has only in the bucket. Cheap.
-     *
-     * @param from inclusive
-     * @param to exclusive
-     * @throws RemoteReadException if the list is not known at the moment
-     */
-    public List<RemoteSegment> remoteOnly(long from, long to) throws RemoteReadException {
-        requireLogStart();
-        OpenFiles files = machine.openFiles();
-        AppliedCommands.Start start = files.applied().start();
-        return start.remote()
-                .within(Math.max(from, start.offset()), Math.min(to, files.log().startOffset()));
     }
 
     /**
@@ -399,27 +451,31 @@ public final class ReplicaTiering {
         }
     }
 
-    /** Whether {@link #check} may change anything. Cheap. */
-    public boolean needsCheck() {
-        return isForeign || !damage().isEmpty();
+    /** See {@link io.raftlog.log.remote.FailedDownloads#retry}. */
+    public boolean retryDownloads() throws IOException {
+        machine.remote().failedDownloads().retry();
+        return false;
     }
 
-    /** Looks for missing objects, and writes missing and damaged ones again, if any disk still has their batches. */
-    public void check(Context context) throws IOException {
+    /**
+     * Writes missing and damaged segments again, if any disk still has their batches.
+     *
+     * @param copies the partition's other replicas and its retired copies
+     */
+    public boolean repair(List<BatchSource> copies, UploadGate gate) throws IOException {
         OpenFiles files = machine.openFiles();
-        AppliedCommands.Start start = files.applied().start();
-        RemoteLog.Listing listing = machine.remote().list(start.remote());
-        isForeign = listing.segments().isEmpty()
-                && listing.manifests().isEmpty()
-                && !start.remote()
-                        .within(start.offset(), files.log().startOffset())
-                        .isEmpty();
-        if (isForeign) {
-            return;
-        }
         for (RemoteSegment segment : damage().descendingKeySet()) {
             try {
-                if (!rewrite(segment, files, context) && !machine.remote().isMissing(segment)) {
+                Optional<RemoteUpload> upload = collect(segment, files, copies);
+                if (upload.isPresent()) {
+                    gate.admit(segment.sizeBytes());
+                    machine.remote().upload(upload.get());
+                    LOG.warn(
+                            "partition {}: the offsets {} to {} were missing or damaged in the bucket, and were uploaded again",
+                            id,
+                            segment.baseOffset(),
+                            segment.endOffset() - 1);
+                } else if (!machine.remote().isMissing(segment)) {
                     // The damage may have happened on the way, or another replica may have repaired it.
                     machine.remote().verify(segment, 0, Long.MAX_VALUE);
                 }
@@ -427,91 +483,35 @@ public final class ReplicaTiering {
                 LOG.debug("partition {}: {}", id, stillDamaged.getMessage());
             }
         }
+        return false;
     }
 
-    /** Returns false unless the local log and the other copies have exactly the batches of the segment. */
-    private boolean rewrite(RemoteSegment segment, OpenFiles files, Context context) throws IOException {
+    /** Empty unless the local log and the other copies have exactly the batches of the segment. */
+    private Optional<RemoteUpload> collect(RemoteSegment segment, OpenFiles files, List<BatchSource> copies)
+            throws IOException {
         long committedEnd = files.writes().writtenEnd(files.applied().nextOffset());
         if (segment.endOffset() != segment.objectEndOffset() || segment.endOffset() > committedEnd) {
-            return false;
+            return Optional.empty();
         }
         Optional<RemoteUpload> upload = segment.baseOffset() >= files.log().startOffset()
                 ? Optional.of(RemoteUpload.of(
                         files.log(), segment.baseOffset(), segment.endOffset(), committedEnd, segment.generation(), 0))
-                : new SegmentCopies(machine.remote(), files.log(), context.copies(), files.applied()::epochOf)
+                : new SegmentCopies(machine.remote(), files.log(), copies, files.applied()::epochOf)
                         .upload(segment, files.applied().remote());
-        if (upload.isEmpty() || upload.get().segment().hash() != segment.hash()) {
-            return false;
-        }
-        machine.remote().upload(upload.get());
-        LOG.warn(
-                "partition {}: the offsets {} to {} were missing or damaged in the bucket, and were uploaded again",
-                id,
-                segment.baseOffset(),
-                segment.endOffset() - 1);
-        return true;
+        return upload.filter(found -> found.segment().hash() == segment.hash());
     }
 
-    /**
-     * Deletes the objects that the log start has passed, and looks for missing ones. Does nothing unless this replica leads.
-     *
-     * @param claimedOffset the lowest offset that any claim needs
-     * @param obsolete the manifests of earlier terms are deleted if they were written before this time, by the clock of the store
-     */
-    public void sweep(long claimedOffset, Instant obsolete, Context context) throws IOException {
-        long term = machine.leaderTerm();
-        if (term == 0
-                || !machine.applied().remote().hasUploaded()
-                || machine.applied().remote().startLost()) {
-            return;
+    /** See {@link RemoteHistory#sweep}. */
+    public boolean deleteRemoteSegments(Claims.Needs claimed) throws IOException {
+        RemoteHistory led = leading().orElse(null);
+        if (led == null) {
+            return false;
         }
-        RemoteLog remote = machine.remote();
-        RemoteLog.Listing listing = remote.list(machine.applied().remote());
-        // This is read after the listing, so that a cut cannot bring a listed offset back in between.
-        AppliedCommands.Start start = machine.applied().start();
-        int generation = context.generationOf().applyAsInt(term);
-        List<String> foreign = new ArrayList<>();
-        for (RemoteLog.SegmentObject object : listing.segments().values()) {
-            if (object.endOffset() <= start.remote().ownedEnds().getOrDefault(object.generation(), 0L)) {
-                if (object.endOffset() <= Math.min(claimedOffset, start.offset())) {
-                    remote.delete(object.key());
-                }
-            } else if (object.generation() != generation
-                    || object.endOffset() > machine.applied().nextOffset()) {
-                // Any other object is an upload that is not listed yet.
-                foreign.add(object.key());
-            }
-        }
-        // A rollback lowers the term. Its manifest would outrank those of this history in a restore.
-        listing.manifests().stream()
-                .filter(object -> object.term() > term)
-                .forEach(object -> foreign.add(0, object.key()));
-        unlisted = foreign.isEmpty()
+        RemoteHistory.Swept swept = led.sweep(() -> machine.applied().bounds(), claimed);
+        List<String> keys = swept.foreign();
+        foreignObjects = keys.isEmpty()
                 ? Optional.empty()
-                : Optional.of(remote.urlOf(foreign.get(0)) + " and " + (foreign.size() - 1) + " more");
-        Written own = manifest;
-        Optional<RemoteLog.ManifestObject> stored = listing.manifests().stream()
-                .filter(object -> own != null && object.key().equals(own.key()))
-                .findAny();
-        if (own == null || stored.isEmpty()) {
-            manifest = null;
-            return;
-        }
-        try {
-            remote.read(stored.get());
-        } catch (DamagedObjectException damaged) {
-            LOG.warn("partition {}: its manifest is written again: {}", id, damaged.getMessage());
-            // It no longer matches the state, so the next step replaces it.
-            manifest =
-                    new Written(own.term(), own.sequence(), own.key(), TieredTopic.getDefaultInstance(), own.start());
-            return;
-        }
-        for (RemoteLog.ManifestObject object : listing.manifests()) {
-            if (object.key().compareTo(own.key()) < 0
-                    && context.generationOf().applyAsInt(object.term()) == generation
-                    && object.written().isBefore(obsolete)) {
-                remote.delete(object.key());
-            }
-        }
+                : Optional.of(machine.remote().urlOf(keys.getFirst()) + " and " + (keys.size() - 1) + " more");
+        return !swept.isComplete();
     }
 }

@@ -107,6 +107,11 @@ public interface ReplicatedStateMachine {
         return false;
     }
 
+    /** Whether a checkpoint is worth taking even if no entry was applied since the last one. */
+    default boolean isCheckpointOutdated() {
+        return false;
+    }
+
     /**
      * Whether the data of all entries before {@code commands} is due for deletion. If so, those entries are not
      * retained for a lagging member, because sending the member a copy of the state (a {@link #seed seed}) costs no

@@ -1,10 +1,14 @@
 package io.raftlog.partition;
 
 import io.raftlog.log.AbortedTransaction;
+import io.raftlog.log.remote.Claims;
 import io.raftlog.log.remote.RemoteSegment;
 import io.raftlog.log.remote.RemoteSegments;
+import io.raftlog.model.PartitionId;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -33,7 +37,11 @@ public final class TieringBugs {
         entries.stream().filter(entry -> !(entry instanceof AbortedTransaction)).forEach(writer);
     }
 
-    public static long ignoreClaims(long claimedOffset, long logStartOffset) {
-        return logStartOffset;
+    public static long ignoreClaims(Claims.Needs claimed, PartitionId id) {
+        return Long.MAX_VALUE;
+    }
+
+    public static boolean pinsNothing(String key, Optional<Set<String>> pinned) {
+        return true;
     }
 }

@@ -136,11 +136,11 @@ class DeletionRules {
             Set.of(
                     "LogMaintainer.deleteBelowStart",
                     "PartitionStateMachine.deleteExpired",
-                    "ReplicaTiering.deleteLocal"),
+                    "ReplicaTiering.deleteLocalSegments"),
             "RemoteLog.delete",
-            Set.of("ReplicaTiering.sweep", "ReplicaTiering.writeManifest"),
+            Set.of("RemoteHistory.sweep", "RemoteHistory.write"),
             "Catalog.delete",
-            Set.of("Tiering.collect"));
+            Set.of("BucketCleaner.removeTopics"));
 
     private static final List<JavaAccess<?>> CALLS = new ClassFileImporter()
                     .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)

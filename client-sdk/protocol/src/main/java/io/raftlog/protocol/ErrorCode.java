@@ -157,7 +157,7 @@ public enum ErrorCode {
             4027,
             false,
             NO_REQUEST,
-            "The bucket has records that a recovery or a rollback has given up. They are never deleted automatically."),
+            "The bucket has another history, of a clone, a rollback or a recovery. It is never deleted automatically."),
     NO_MAJORITY(4030, false, NO_REQUEST, "The node has no contact with a majority of the nodes, so it is not ready."),
     LISTENER_MISSING(4031, false, NO_REQUEST, "The node lacks a listener that another node has."),
     MAJORITY_LOST(

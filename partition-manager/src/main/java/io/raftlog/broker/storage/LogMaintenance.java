@@ -162,7 +162,7 @@ public final class LogMaintenance implements AutoCloseable {
                 replicas,
                 peers,
                 space,
-                cluster.leadsMetadata(),
+                cluster,
                 clock,
                 System::nanoTime);
         this.tieringTask = tasks.create("tiering", tiering::run);
@@ -176,7 +176,7 @@ public final class LogMaintenance implements AutoCloseable {
                 cluster.leaders(),
                 System::nanoTime);
         this.retirementTask = tasks.create("retired-copies", retired::run);
-        this.registrations = List.of(peers.serve(), retired.serve());
+        this.registrations = List.of(peers.serve(), retired.serve(), tiering.serve());
     }
 
     public void start() {

@@ -32,6 +32,9 @@ public final class Catalog {
     /** Idempotent. */
     static void add(ObjectStore store, Entry topic) throws IOException {
         store.put(topic.key(), ByteSource.empty());
+        if (!store.list(topic.key()).containsKey(topic.key())) {
+            throw new IOException("the store has acknowledged " + store.urlOf(topic.key()) + ", but lacks it");
+        }
     }
 
     public static List<Entry> list(ObjectStore store) throws IOException {

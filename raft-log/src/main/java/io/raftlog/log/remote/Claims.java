@@ -1,5 +1,8 @@
 package io.raftlog.log.remote;
 
+import com.google.common.collect.Comparators;
+import com.google.common.collect.ImmutableSetMultimap;
+import com.google.common.collect.Maps;
 import io.raftlog.model.PartitionId;
 import io.raftlog.objectstore.ObjectStore;
 import io.raftlog.partition.v1.StoredClaim;
@@ -8,7 +11,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -21,7 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The claims in a bucket at one moment. A claim says from which offset on a node needs each partition, and lasts for a fixed time. Each node keeps
+ * The claims in a bucket at one moment. A claim says from which offset on a node needs each partition, and in which term, and lasts for a fixed time. Each node keeps
  * writing new ones. An object is deleted only if no claim needs it.
  *
  * <p>This one rule delays deletions, and protects those whom the deleting node cannot know: a cluster that it is a clone of, nodes that it was
@@ -35,6 +37,42 @@ public final class Claims {
 
     private record Claim(String key, UUID claimant, Instant written, Duration lifetime) {}
 
+    /**
+     * What is needed of one partition.
+     *
+     * @param offset the first offset, inclusive
+     * @param term that of the manifests; {@link #ALL_TERMS} for all
+     */
+    public record Need(long offset, long term) {
+        public static final long ALL_TERMS = 0;
+    }
+
+    /**
+     * What the live claims leave to be deleted.
+     *
+     * @param needs a partition that no claim names is needed whole
+     * @param obsolete a manifest that was written later may be of a term that its node has not claimed yet
+     */
+    public record Needs(ImmutableSetMultimap<PartitionId, Need> needs, Instant obsolete) {
+        public static final Needs EVERYTHING = new Needs(ImmutableSetMultimap.of(), Instant.MIN);
+
+        long firstOffset(PartitionId id) {
+            return needs.get(id).stream().mapToLong(Need::offset).min().orElse(0);
+        }
+
+        boolean includes(PartitionId id, RemoteLog.ManifestObject manifest) {
+            return !needs.containsKey(id)
+                    || !manifest.written().isBefore(obsolete)
+                    || needs.get(id).stream()
+                            .anyMatch(need -> need.term() == Need.ALL_TERMS || need.term() == manifest.term());
+        }
+
+        public boolean includesTopic(UUID topicId) {
+            return equals(EVERYTHING)
+                    || needs.keySet().stream().anyMatch(id -> id.topicId().equals(topicId));
+        }
+    }
+
     private final ObjectStore store;
     private final List<Claim> claims;
 
@@ -44,15 +82,24 @@ public final class Claims {
     }
 
     /**
-     * Writes a claim, and returns its key. Blocks.
+     * Claims partitions with all their manifests. Returns the key of the claim. Blocks.
      *
      * @param starts the first offset that is needed of each partition
      */
     public static String write(ObjectStore store, UUID claimant, Duration lifetime, Map<PartitionId, Long> starts)
             throws IOException {
+        return writeNeeds(
+                store, claimant, lifetime, Maps.transformValues(starts, start -> new Need(start, Need.ALL_TERMS)));
+    }
+
+    /** Writes a claim, and returns its key. Blocks. */
+    public static String writeNeeds(ObjectStore store, UUID claimant, Duration lifetime, Map<PartitionId, Need> needs)
+            throws IOException {
         var claim = StoredClaim.newBuilder();
-        starts.forEach((id, start) ->
-                claim.addPartitionsBuilder().setId(ByteStrings.of(id.asUuid())).setLogStartOffset(start));
+        needs.forEach((id, need) -> claim.addPartitionsBuilder()
+                .setId(ByteStrings.of(id.asUuid()))
+                .setLogStartOffset(need.offset())
+                .setTerm(need.term()));
         String key = String.format(
                 Locale.ROOT,
                 "%s%s-%d-%016x",
@@ -108,25 +155,26 @@ public final class Claims {
     }
 
     /**
-     * Returns the lowest offset that a claim needs of each partition, and deletes the claims that have lapsed. Blocks.
+     * Reads the live claims, and deletes those that have lapsed. Blocks.
      *
-     * @param now by the clock of the store
+     * @param now by the clock of the store; an earlier time only keeps more
      * @throws DamagedObjectException if a claim is damaged, so that it is unknown what it needs
      */
-    public Map<PartitionId, Long> collect(Instant now) throws IOException {
-        Map<PartitionId, Long> starts = new HashMap<>();
+    public Needs collect(Instant now) throws IOException {
+        var needs = ImmutableSetMultimap.<PartitionId, Need>builder();
+        Duration longest = Duration.ZERO;
         for (Claim claim : claims) {
             if (isLive(claim, now)) {
+                longest = Comparators.max(longest, claim.lifetime());
                 FramedObjects.read(store, claim.key(), StoredClaim.parser()).stream()
                         .flatMap(stored -> stored.getPartitionsList().stream())
-                        .forEach(each -> starts.merge(
+                        .forEach(each -> needs.put(
                                 PartitionId.fromUuid(ByteStrings.uuid(each.getId())),
-                                each.getLogStartOffset(),
-                                Math::min));
+                                new Need(each.getLogStartOffset(), each.getTerm())));
             } else {
                 store.delete(claim.key());
             }
         }
-        return starts;
+        return new Needs(needs.build(), now.minus(longest));
     }
 }

@@ -6,7 +6,7 @@ import java.io.IOException;
 public final class DamagedObjectException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    DamagedObjectException(String message) {
+    public DamagedObjectException(String message) {
         super(message);
     }
 }

@@ -1,5 +1,6 @@
 package io.raftlog.log.remote;
 
+import com.google.common.annotations.VisibleForTesting;
 import com.google.common.collect.Streams;
 import io.raftlog.log.compaction.AbortedRecords;
 import io.raftlog.model.PartitionId;
@@ -72,6 +73,7 @@ public final class RemoteLog {
     private final PartitionId id;
     private final String prefix;
     private final Map<RemoteSegment, Damage> damage = new ConcurrentHashMap<>();
+    private final FailedDownloads failedDownloads = new FailedDownloads();
 
     public RemoteLog(Bucket bucket, PartitionId id) {
         this.bucket = bucket;
@@ -86,6 +88,35 @@ public final class RemoteLog {
     /** The common prefix of the partition's keys. */
     public String prefix() {
         return prefix;
+    }
+
+    PartitionId id() {
+        return id;
+    }
+
+    public FailedDownloads failedDownloads() {
+        return failedDownloads;
+    }
+
+    /** Reads one byte of a segment's batches. A listing does not show that an object is archived, or that its key is disabled. */
+    void probe(RemoteSegment segment) {
+        RemoteCache.Download<Integer> download = () -> {
+            try (InputStream in = open(segment, BATCHES, 0, 1)) {
+                return in.read();
+            }
+        };
+        try {
+            download.run();
+        } catch (IOException e) {
+            failedDownloads.add(segment, 0, download, e);
+        }
+    }
+
+    /** Throws unless the first byte of an object can be read. */
+    void probe(String key) throws IOException {
+        try (InputStream in = bucket.store().get(key, 0, 1)) {
+            in.skipNBytes(1);
+        }
     }
 
     RemoteCache cache() {
@@ -243,9 +274,13 @@ public final class RemoteLog {
      * @param expected must be taken before the call, so that all their uploads are complete
      */
     public Listing list(RemoteSegments expected) throws IOException {
+        return list(prefix, expected);
+    }
+
+    private Listing list(String keyPrefix, RemoteSegments expected) throws IOException {
         Map<String, SegmentObject> segments = new LinkedHashMap<>();
         List<ManifestObject> manifests = new ArrayList<>();
-        bucket.store().forEach(prefix, (key, object) -> {
+        bucket.store().forEach(keyPrefix, (key, object) -> {
             Matcher segment = SEGMENT_KEY.matcher(key.substring(prefix.length()));
             Matcher manifest = MANIFEST_KEY.matcher(key.substring(prefix.length()));
             if (segment.matches()) {
@@ -277,8 +312,13 @@ public final class RemoteLog {
         return new Listing(segments, manifests);
     }
 
+    /** Lists only the manifests, the newest first. */
+    public List<ManifestObject> manifests() throws IOException {
+        return list(prefix + "manifest-", RemoteSegments.NONE).manifests();
+    }
+
     /** Deletes an object of a {@link Listing}. The caller must know that no {@linkplain Claims claim} needs it. */
-    public void delete(String key) throws IOException {
+    void delete(String key) throws IOException {
         bucket.store().delete(key);
     }
 
@@ -287,32 +327,54 @@ public final class RemoteLog {
         return bucket.store().urlOf(key);
     }
 
-    /**
-     * Writes a manifest, and returns its key.
-     *
-     * @param sequence orders the manifests of one term. The first, number 0, also puts the topic into the {@link Catalog}
-     */
-    public String write(RemoteManifest manifest, long term, int sequence) throws IOException {
-        if (sequence == 0) {
-            Catalog.add(
-                    bucket.store(),
-                    new Catalog.Entry(id.topicId(), manifest.getTopic().getName()));
-        }
-        String key = String.format(
+    /** Puts the topic into the {@link Catalog}, without which no restore finds it. */
+    void register(String topicName) throws IOException {
+        Catalog.add(bucket.store(), new Catalog.Entry(id.topicId(), topicName));
+    }
+
+    /** @param sequence orders the manifests of one term */
+    String newManifestKey(long term, int sequence) {
+        return String.format(
                 Locale.ROOT,
                 "%smanifest-%010d-%010d-%016x",
                 prefix,
                 term,
                 sequence,
                 ThreadLocalRandom.current().nextLong());
+    }
+
+    void write(String key, RemoteManifest manifest) throws IOException {
         FramedObjects.write(bucket.store(), key, manifest);
+    }
+
+    /**
+     * Writes a manifest without reading it back, and returns its key. A leader uses {@link RemoteHistory}.
+     *
+     * @param sequence orders the manifests of one term. The first, number 0, also puts the topic into the {@link Catalog}
+     */
+    @VisibleForTesting
+    public String write(RemoteManifest manifest, long term, int sequence) throws IOException {
+        if (sequence == 0) {
+            register(manifest.getTopic().getName());
+        }
+        String key = newManifestKey(term, sequence);
+        write(key, manifest);
         return key;
     }
 
     /** @throws IOException also if a leader has replaced the manifest since it was listed */
     public RemoteManifest read(ManifestObject manifest) throws IOException {
-        return FramedObjects.read(bucket.store(), manifest.key(), RemoteManifest.parser())
-                .orElseThrow(() -> new NoSuchFileException(manifest.key()));
+        return read(manifest.key());
+    }
+
+    RemoteManifest read(String key) throws IOException {
+        return FramedObjects.read(bucket.store(), key, RemoteManifest.parser())
+                .orElseThrow(() -> new NoSuchFileException(key));
+    }
+
+    /** The keys of a segment's two objects. */
+    List<String> keysOf(RemoteSegment segment) {
+        return List.of(keyOf(segment, BATCHES), keyOf(segment, INDEX));
     }
 
     private String keyOf(RemoteSegment segment, String suffix) {

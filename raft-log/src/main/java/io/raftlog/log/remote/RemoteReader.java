@@ -183,15 +183,27 @@ public record RemoteReader(RemoteLog log, RemoteSegments segments) {
     }
 
     private RemoteIndex index(RemoteSegment segment) throws RemoteReadException {
-        return log.cache().get(new Key(log, segment, -1), RemoteIndex.class, INDEX_BYTES, () -> log.readIndex(segment));
+        return get(new Key(log, segment, -1), RemoteIndex.class, INDEX_BYTES, () -> log.readIndex(segment));
     }
 
     private ByteBuffer part(RemoteSegment segment, RemoteIndex.Part part) throws RemoteReadException {
-        return log.cache()
-                .get(
-                        new Key(log, segment, part.position()),
-                        ByteBuffer.class,
-                        part.sizeBytes(),
-                        () -> log.readPart(segment, part));
+        return get(
+                new Key(log, segment, part.position()),
+                ByteBuffer.class,
+                part.sizeBytes(),
+                () -> log.readPart(segment, part));
+    }
+
+    private <T> T get(Key key, Class<T> type, int bytes, RemoteCache.Download<T> download) throws RemoteReadException {
+        try {
+            T value = log.cache().get(key, type, bytes, download);
+            log.failedDownloads().remove(key.segment(), key.position());
+            return value;
+        } catch (DownloadPendingException pending) {
+            throw pending;
+        } catch (RemoteReadException e) {
+            log.failedDownloads().add(key.segment(), key.position(), download, e);
+            throw e;
+        }
     }
 }

@@ -10,7 +10,7 @@ import java.util.Locale;
  *
  * @param baseOffset the first offset, inclusive. The first batch may begin before it
  * @param endOffset exclusive
- * @param objectEndOffset the offset after the object's last batch. It exceeds {@code endOffset} only if the log was cut there
+ * @param objectEndOffset the offset after the object's last batch. It exceeds {@code endOffset} only if the log ends there, or was cut there
  * @param firstEpoch the leader epoch of the first batch
  * @param firstTimestamp of the first batch that has one; -1 if none has
  * @param maxTimestamp the largest timestamp or, if no batch has one, the time of the upload
@@ -64,9 +64,18 @@ public record RemoteSegment(
 
     /** The part below an offset, which must be above the base offset. */
     RemoteSegment below(long offset) {
+        return endingAt(Math.min(endOffset, offset));
+    }
+
+    /** Undoes {@link #below}. */
+    RemoteSegment whole() {
+        return endingAt(objectEndOffset);
+    }
+
+    private RemoteSegment endingAt(long offset) {
         return new RemoteSegment(
                 baseOffset,
-                Math.min(endOffset, offset),
+                offset,
                 objectEndOffset,
                 sizeBytes,
                 firstEpoch,

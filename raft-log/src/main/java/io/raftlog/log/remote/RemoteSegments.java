@@ -80,6 +80,13 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
         return within(offset, offset + 1).stream().findFirst();
     }
 
+    /** Whether the list has a segment's objects, perhaps cut at another offset. */
+    boolean contains(RemoteSegment segment) {
+        return segmentOf(segment.baseOffset())
+                .filter(listed -> listed.name().equals(segment.name()))
+                .isPresent();
+    }
+
     /** The number of segments that match a test, which must hold for a prefix of them. */
     private int count(Predicate<RemoteSegment> test) {
         int low = 0;
@@ -96,9 +103,14 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
 
     /**
      * Appends an upload if it continues the list. Retention or a trim may have overtaken it. An upload that has all of the first segment from
-     * the log start offset on replaces that segment.
+     * the log start offset on replaces that segment. One whose beginning was {@linkplain #withEarly listed early} completes that.
      */
     public RemoteSegments plus(RemoteSegment added, long logStartOffset) {
+        if (isCompletedBy(added)) {
+            List<RemoteSegment> all = new ArrayList<>(segments);
+            all.add(all.removeLast().whole());
+            return new RemoteSegments(all, ownedEnds, startLost);
+        }
         boolean replacesFirst = !segments.isEmpty()
                 && added.baseOffset() > segments.get(0).baseOffset()
                 && added.baseOffset() <= logStartOffset
@@ -117,6 +129,39 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
             all.add(added);
         }
         return new RemoteSegments(all, owned, startLost);
+    }
+
+    /** Whether an upload is the last segment, or the one that this has replaced on the leader. */
+    private boolean isCompletedBy(RemoteSegment added) {
+        return !segments.isEmpty()
+                && added.baseOffset() <= segments.getLast().baseOffset()
+                && added.endOffset() == segments.getLast().objectEndOffset();
+    }
+
+    /** The next segments that a follower lacks, for {@link #withEarly}. They are cut at the end of its records. */
+    public RemoteSegments uploadsFor(long remoteEndOffset, long nextOffset) {
+        return new RemoteSegments(
+                within(remoteEndOffset, nextOffset).stream()
+                        .limit(MAX_RESTORED_SEGMENTS)
+                        .map(segment -> segment.below(nextOffset))
+                        .toList(),
+                ownedEnds,
+                false);
+    }
+
+    /**
+     * Lists committed uploads ahead of their Raft entries. Once those are applied too, the list is the same as on all other replicas.
+     *
+     * @param uploads the leader's {@link #uploadsFor} this list; not empty. A gap before them is below the leader's log start offset
+     */
+    public RemoteSegments withEarly(RemoteSegments uploads) {
+        long from = uploads.segments.getFirst().baseOffset();
+        List<RemoteSegment> all = new ArrayList<>(segments.subList(0, count(segment -> segment.endOffset() <= from)));
+        if (!all.isEmpty() && all.getLast().endOffset() != from) {
+            all.clear();
+        }
+        all.addAll(uploads.segments);
+        return new RemoteSegments(all, uploads.ownedEnds, false);
     }
 
     /** The list after the log start has advanced. That deletes any older records too, so the start is no longer lost. */

@@ -4,9 +4,9 @@
  * <pre>
  *   topics/TOPIC_ID/PARTITION/BASE-NEXT-GENERATION-HASH.log     batches, unchanged
  *                             BASE-NEXT-GENERATION-HASH.index   their parts and aborted transactions
- *                             manifest-TERM-SEQUENCE-RANDOM     a copy of the partition's list of segments
+ *                             manifest-TERM-SEQUENCE-RANDOM     a copy of the partition's list of segments, and its predecessors
  *   catalog/TOPIC_ID-NAME                                       empty
- *   claims/CLAIMANT-LIFETIME-RANDOM                             the offsets that a node needs
+ *   claims/CLAIMANT-LIFETIME-RANDOM                             the offsets and terms that a node needs
  * </pre>
  *
  * A key determines its object's content, so no object is ever changed.

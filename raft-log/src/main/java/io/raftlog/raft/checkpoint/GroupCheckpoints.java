@@ -192,7 +192,7 @@ public final class GroupCheckpoints {
     }
 
     private synchronized void take() throws IOException {
-        takeUnlessBefore(last.getIndex() + 1);
+        takeUnlessBefore(machine.isCheckpointOutdated() ? last.getIndex() : last.getIndex() + 1);
     }
 
     @GuardedBy("this")
