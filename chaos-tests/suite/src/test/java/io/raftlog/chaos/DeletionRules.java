@@ -138,7 +138,7 @@ class DeletionRules {
                     "PartitionStateMachine.deleteExpired",
                     "ReplicaTiering.deleteLocalSegments"),
             "RemoteLog.delete",
-            Set.of("RemoteHistory.sweep", "RemoteHistory.write"),
+            Set.of("RemoteHistory.sweep", "RemoteHistory.write", "RemoteHistory.readBack"),
             "Catalog.delete",
             Set.of("BucketCleaner.removeTopics"));
 

@@ -1,6 +1,5 @@
 package io.raftlog.log.remote;
 
-import com.google.common.annotations.VisibleForTesting;
 import com.google.common.collect.Streams;
 import io.raftlog.log.compaction.AbortedRecords;
 import io.raftlog.model.PartitionId;
@@ -345,21 +344,6 @@ public final class RemoteLog {
 
     void write(String key, RemoteManifest manifest) throws IOException {
         FramedObjects.write(bucket.store(), key, manifest);
-    }
-
-    /**
-     * Writes a manifest without reading it back, and returns its key. A leader uses {@link RemoteHistory}.
-     *
-     * @param sequence orders the manifests of one term. The first, number 0, also puts the topic into the {@link Catalog}
-     */
-    @VisibleForTesting
-    public String write(RemoteManifest manifest, long term, int sequence) throws IOException {
-        if (sequence == 0) {
-            register(manifest.getTopic().getName());
-        }
-        String key = newManifestKey(term, sequence);
-        write(key, manifest);
-        return key;
     }
 
     /** @throws IOException also if a leader has replaced the manifest since it was listed */
