@@ -155,10 +155,16 @@ final class PartitionHistories {
     private Optional<PartitionHistory> read(RemoteLog.ManifestObject object, boolean newest) throws IOException {
         try {
             RemoteManifest manifest = log.read(object);
+            RemoteSegments remote = RemoteSegments.of(manifest.getSegments());
+            // Only the last segment may lack its entry. A manifest of 0.10.0 does not say whether it does.
+            long lastBase = remote.segments().isEmpty()
+                    ? 0
+                    : remote.segments().getLast().baseOffset();
             return Optional.of(new PartitionHistory(
                     manifest.getTopic(),
                     manifest.getLogStartOffset(),
-                    RemoteSegments.of(manifest.getSegments()),
+                    remote,
+                    Math.max(lastBase, manifest.getLineage().getCommittedEndOffset()),
                     OptionalLong.of(object.term()),
                     object.written()));
         } catch (DamagedObjectException e) {
@@ -198,10 +204,10 @@ final class PartitionHistories {
                             .filter(history -> history.reaches(segment))
                             .findFirst())
                     .orElse(new PartitionHistory(
-                            topic, segment.baseOffset(), RemoteSegments.NONE, OptionalLong.empty(), written))
+                            topic, segment.baseOffset(), RemoteSegments.NONE, 0, OptionalLong.empty(), written))
                     .endingWith(segment);
             joined.add(new PartitionHistory(
-                    longer.topic(), longer.start(), longer.remote(), OptionalLong.empty(), written));
+                    longer.topic(), longer.start(), longer.remote(), 0, OptionalLong.empty(), written));
         }
         return joined;
     }
@@ -258,10 +264,9 @@ final class PartitionHistories {
         // A log that is still written without a trim has not been succeeded by the one with the trim.
         boolean outlivesTrim = earlier.start() < later.start()
                 && earlier.written().isAfter(later.written().plus(TIME_TOLERANCE));
-        long uncommitted = earlier.remote().segments().stream()
-                .filter(segment -> !later.hasPassed(segment))
-                .count();
-        return earlier.start() <= later.start() && !outlivesTrim && uncommitted <= 1;
+        return earlier.start() <= later.start()
+                && !outlivesTrim
+                && earlier.remote().within(0, earlier.committedEnd()).stream().allMatch(later::hasPassed);
     }
 
     /** Compares the offsets that both have. Replicas roll at different offsets, so other segments may have the same records. */

@@ -20,10 +20,12 @@ import java.util.Set;
  * <p>Immutable.
  *
  * @param start the log start offset
+ * @param committedEnd the segments below this offset are known to have been in the partition's Raft log
  * @param term that of the leader whose manifest lists it; empty if it was put together from objects that no manifest lists
  * @param written by the clock of the store
  */
-record PartitionHistory(TieredTopic topic, long start, RemoteSegments remote, OptionalLong term, Instant written) {
+record PartitionHistory(
+        TieredTopic topic, long start, RemoteSegments remote, long committedEnd, OptionalLong term, Instant written) {
     /** The offset after the last record. */
     long end() {
         return Math.max(start, remote.endOffset());
@@ -76,7 +78,7 @@ record PartitionHistory(TieredTopic topic, long start, RemoteSegments remote, Op
                 new ArrayList<>(remote.cutTo(0, segment.baseOffset()).segments());
         segments.add(segment);
         return new PartitionHistory(
-                topic, start, new RemoteSegments(segments, remote.ownedEnds(), false), term, written);
+                topic, start, new RemoteSegments(segments, remote.ownedEnds(), false), committedEnd, term, written);
     }
 
     String describe() {

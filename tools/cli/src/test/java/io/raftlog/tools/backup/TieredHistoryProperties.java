@@ -27,6 +27,7 @@ class TieredHistoryProperties {
         TieredModel cluster = new TieredModel(bucket, new ModelCluster()).upload(3);
 
         for (int i = 0; i < 25; i++) {
+            cluster.writesLineage = random.nextBoolean();
             switch (random.nextInt(8)) {
                 case 0 -> cluster.deleteOlderManifests();
                 case 1 -> cluster.deleteSegmentsBelow(cluster.log.start);
@@ -44,6 +45,7 @@ class TieredHistoryProperties {
         List<TieredModel> clusters = new ArrayList<>(List.of(new TieredModel(bucket, new ModelCluster()).upload(3)));
         for (int i = random.nextInt(3, 20); i > 0; i--) {
             TieredModel cluster = clusters.get(random.nextInt(clusters.size()));
+            cluster.writesLineage = random.nextBoolean();
             if (random.nextInt(3 * clusters.size()) == 0) {
                 clusters.add(cluster.snapshot().elect());
             } else {

@@ -56,6 +56,16 @@ class TieredHistoryTest {
     }
 
     @Test
+    void oneSegmentIsAnotherHistoryIfItsEntryIsKnownToBeCommitted() throws IOException {
+        original.writesLineage = true;
+        TieredModel rolledBack = original.snapshot();
+        original.upload(10).elect();
+        rolledBack.elect().elect();
+
+        assertThat(choicesIn(shown())).hasSize(2);
+    }
+
+    @Test
     void aTrimInACloneIsNotTakenForOneOfARunningOriginal() throws IOException {
         original.snapshot().elect().trim(5);
         original.upload(10);

@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
-/** The leaders of one tiered partition, which write to a bucket as those of 0.10.0 do. */
+/** The leaders of one tiered partition, which write to a bucket as those of 0.10.0 do, or with the lineage of later versions. */
 final class TieredModel {
     /** The last step of an upload that its leader takes. */
     enum Step {
@@ -32,6 +32,7 @@ final class TieredModel {
     private static final int MANIFEST_MAGIC = 0x524C4F42;
 
     final ModelCluster log;
+    boolean writesLineage;
     long term = 1;
     RemoteSegments remote = RemoteSegments.NONE;
 
@@ -52,6 +53,7 @@ final class TieredModel {
     /** A clone, which has not held an election yet. */
     TieredModel snapshot() throws IOException {
         var clone = new TieredModel(bucket, log.snapshot());
+        clone.writesLineage = writesLineage;
         clone.term = term;
         clone.remote = remote;
         clone.uploadedEnd = remote.endOffset();
@@ -125,22 +127,26 @@ final class TieredModel {
     }
 
     private void writeManifest(RemoteSegments listed) throws IOException {
-        byte[] content = RemoteManifest.newBuilder()
+        RemoteManifest.Builder content = RemoteManifest.newBuilder()
                 .setTopic(TieredTopic.newBuilder()
                         .setName("orders")
                         .setPartitions(1)
                         .setReplicationFactor(1))
                 .setLogStartOffset(log.start)
-                .setSegments(listed.toProto())
-                .build()
-                .toByteArray();
+                .setSegments(listed.toProto());
+        if (writesLineage) {
+            content.getLineageBuilder().setCommittedEndOffset(remote.endOffset());
+        }
         bucket.now = bucket.now.plusSeconds(10);
         bucket.delete(manifest);
         manifest = String.format(
                 Locale.ROOT, "%smanifest-%010d-%010d-%016x", prefix, term, 0, bucket.now.getEpochSecond());
         bucket.put(
                 manifest,
-                ByteSource.wrap(ChecksummedFile.framed(MANIFEST_MAGIC, 1, ByteBuffer.wrap(content))
+                ByteSource.wrap(ChecksummedFile.framed(
+                                MANIFEST_MAGIC,
+                                1,
+                                ByteBuffer.wrap(content.build().toByteArray()))
                         .array()));
     }
 
