@@ -48,7 +48,7 @@ class ClusterSearchTest {
     private static History history(long seed) {
         boolean tiered =
                 Boolean.parseBoolean(System.getProperty("raftlog.search.tiered", String.valueOf(seed % 2 != 0)));
-        return tiered ? Histories.tiered(Histories.of(seed)) : Histories.of(seed);
+        return Histories.of(seed, tiered);
     }
 
     /** Runs several clusters at a time, because each mostly waits for its timers. */

@@ -21,7 +21,7 @@ enum Finding {
     INTACT_NODE_STOPPED,
     /** No volume has the metadata, although no fault has destroyed its last copy. Or a volume has lost it beside another founding. */
     METADATA_REMOVED,
-    /** A second founding passes health or acknowledges records, although it can meet the first. */
+    /** A second founding passes health or acknowledges records, although it can meet the first. Or a setting has forbidden it. */
     SECOND_FOUNDING,
     /** The restore of a backup lacks a record that was readable before and after the backup. */
     BACKUP_SHORT,

@@ -43,6 +43,7 @@ final class Foundings {
     private final Machines machines;
     private final Clients clients;
     private final Trace trace;
+    private final boolean mayBeRepeated;
 
     /** The contents of the files that name the original founding. */
     private final Set<ByteBuffer> original;
@@ -50,11 +51,17 @@ final class Foundings {
     /** The nodes that a recovery was to give up. No node of the original calls them. */
     private final Set<Integer> givenUp = new HashSet<>();
 
-    Foundings(Machines machines, Clients clients, Trace trace) throws IOException {
+    Foundings(Machines machines, Clients clients, History.Origin origin, Trace trace) throws IOException {
+        this.mayBeRepeated = origin != History.Origin.GROWN_AS_GUIDED;
         this.machines = machines;
         this.clients = clients;
         this.trace = trace;
         this.original = foundingOf(1);
+    }
+
+    /** Whether empty nodes may found a second cluster while no node of the original can call them. */
+    boolean mayBeRepeated() {
+        return mayBeRepeated;
     }
 
     void giveUp(List<Integer> nodes) {
@@ -63,6 +70,14 @@ final class Foundings {
 
     /** Requires that no stranger serves for long, while it can meet a node that has the original's metadata. */
     void check() throws IOException {
+        machines.running().forEach((nodeId, node) -> {
+            if (!mayBeRepeated
+                    && strangersMetadata(node, false).isPresent()
+                    && strangersMetadata(node, true).isPresent()) {
+                trace.found(
+                        Finding.SECOND_FOUNDING, "node " + nodeId + " is a stranger despite cluster.state=existing");
+            }
+        });
         if (machines.network().isSound()
                 && !trace.has(Finding.SECOND_FOUNDING)
                 && !machines.await(MEETING_TIMEOUT, () -> violation().isEmpty())) {
@@ -169,8 +184,7 @@ final class Foundings {
         Set<Integer> reporting = clients.statuses().values().stream()
                 .filter(status -> status.getNoticesList().stream()
                         .filter(notice -> !notice.getOver())
-                        .flatMap(notice -> ErrorCode.ofId(notice.getCode()).stream())
-                        .anyMatch(code -> code.name().equals("OTHER_FOUNDING")))
+                        .anyMatch(notice -> notice.getCode() == ErrorCode.OTHER_FOUNDING.id()))
                 .map(status -> status.getNodeId())
                 .collect(Collectors.toSet());
         Set<Integer> unwanted = new TreeSet<>();

@@ -1,6 +1,7 @@
 package io.raftlog.tools.search;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -8,8 +9,10 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -19,28 +22,77 @@ import net.jqwik.api.Tuple;
  * Generates histories. Each has only a few kinds of faults, so that these repeat and interact ("Swarm Testing", ISSTA 2012).
  */
 final class Histories {
+    /** The number of steps that give each history something to lose. */
+    private static final int FIRST_STEPS = 3;
+
     private Histories() {}
 
-    /** Returns the same history for the same seed. Must be called on the thread of a jqwik test. */
-    static History of(long seed) {
+    /** Returns the same history for the same arguments. Must be called on the thread of a jqwik test. */
+    static History of(long seed, boolean tiered) {
         // Consecutive seeds would begin with similar numbers.
         var random = new Random(new SplittableRandom(seed).nextLong());
         History history = setups().flatMap(setup -> steps(setup.nodes()).map(steps -> new History(seed, setup, steps)))
                 .generator(100)
                 .next(random)
                 .value();
-        return random.nextBoolean() ? history : withFinalPowerCut(history);
+        history = random.nextBoolean() ? history : withFinalPowerCut(history);
+        history = history.setup().nodes() > 1 && random.nextInt(5) == 0 ? grown(history, random) : history;
+        history = random.nextInt(16) == 0 ? withoutVolumes(history, random) : history;
+        history = random.nextInt(4) == 0 ? withBackups(history, random) : history;
+        history = tiered ? tiered(history, random) : history;
+        history = tiered && random.nextInt(3) == 0 ? withTieredRestore(history, random) : history;
+        return history.setup().origin() == History.Origin.GROWN && random.nextInt(3) == 0
+                ? new History(seed, history.setup().with(History.Origin.GROWN_AS_GUIDED), history.steps())
+                : history;
     }
 
-    /** The same history with tiering. It has pauses in which records leave the disks, and outages of the bucket. */
-    static History tiered(History history) {
-        var random = new Random(new SplittableRandom(~history.seed()).nextLong());
+    /** The cluster was grown from one node, and loses any of its machines. */
+    private static History grown(History history, Random random) {
+        Step loss = new Step.Wipe(Set.of(pick(random, history.setup().ids())));
+        return interleave(
+                new History(history.seed(), history.setup().with(History.Origin.GROWN), history.steps()),
+                List.of(loss),
+                random);
+    }
+
+    private static History withoutVolumes(History history, Random random) {
+        List<Integer> order = new ArrayList<>(history.setup().ids());
+        Collections.shuffle(order, random);
+        return interleave(history, List.of(new Step.StartWithoutVolumes(order)), random);
+    }
+
+    /** Adds backups, trims and restores. Half of these histories also roll back all volumes. */
+    private static History withBackups(History history, Random random) {
+        int partition = random.nextInt(History.COMPACTED);
+        Step.Store store = pick(random, List.of(Step.Store.values()));
+        Supplier<Step> backup = () -> new Step.Backup(store, random.nextInt(1, 4));
+        Supplier<Step> trim = () -> new Step.Trim(partition, pick(random, List.of(1, 4, 10)));
+        List<Supplier<Step>> kinds = List.of(
+                backup, backup, trim, trim, () -> new Step.Write(partition, 4, 3_000), Step.RestoreBackups::new);
+        List<Step> added = Stream.generate(() -> pick(random, kinds).get())
+                .limit(random.nextInt(3, 6))
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (random.nextBoolean()) {
+            added.add(random.nextInt(2), new Step.Snapshot(0));
+            added.add(
+                    added.size() - random.nextInt(2),
+                    new Step.Restore(new TreeSet<>(history.setup().ids())));
+        }
+        // A backup shares only large files with the next. Several replicas of so many bytes would slow down each check.
+        boolean large = history.setup().nodes() == 1 && random.nextInt(3) > 0;
+        added.addFirst(large ? Step.Write.large(partition) : new Step.Write(partition, 4, 3_000));
+        added.add(backup.get());
+        return interleave(history, added, random);
+    }
+
+    /** Adds pauses in which records leave the disks, and outages of the bucket. */
+    private static History tiered(History history, Random random) {
         List<Step> steps = new ArrayList<>(
                 List.of(new Step.Write(0, 4, 3_000), new Step.Write(1, 4, 3_000), new Step.Pause(1_500)));
         for (Step step : history.steps()) {
             steps.add(step);
             if (step instanceof Step.Transact || step instanceof Step.Write) {
-                steps.add(new Step.Pause(List.of(0, 700, 2_000).get(random.nextInt(3))));
+                steps.add(new Step.Pause(pick(random, List.of(0, 700, 2_000))));
             }
             if (random.nextInt(8) == 0) {
                 steps.add(new Step.SetBucket(random.nextBoolean()));
@@ -49,11 +101,48 @@ final class Histories {
         return new History(history.seed(), history.setup().withTiering(), steps);
     }
 
+    /** Ends with a restore from the bucket. Before that the cluster uploads more, and a clone may share its bucket. */
+    private static History withTieredRestore(History history, Random random) {
+        List<Step> added = new ArrayList<>();
+        for (int i = 0; i < 2; i++) {
+            added.addAll(List.of(new Step.Write(1, 4, 3_000), new Step.Pause(1_500)));
+        }
+        if (random.nextInt(3) > 0) {
+            int snapshot = random.nextInt(3);
+            added.add(snapshot, new Step.Snapshot(0));
+            added.add(random.nextInt(snapshot + 1, added.size() + 1), new Step.Drill(random.nextInt(3) == 0));
+        }
+        List<Step> last = List.of(
+                new Step.StartAll(),
+                new Step.SetBucket(true),
+                new Step.Write(1, 1, 20),
+                new Step.Pause(2_500),
+                new Step.RestoreTiered());
+        return new History(
+                history.seed(),
+                history.setup(),
+                concat(List.of(interleave(history, added, random).steps(), last)));
+    }
+
+    /** Puts further steps, in their order, at random places after the first ones. */
+    private static History interleave(History history, List<Step> added, Random random) {
+        List<Step> steps = new ArrayList<>(history.steps());
+        int[] places = random.ints(added.size(), FIRST_STEPS, steps.size() + 1)
+                .sorted()
+                .toArray();
+        for (int i = 0; i < places.length; i++) {
+            steps.add(places[i] + i, added.get(i));
+        }
+        return new History(history.seed(), history.setup(), steps);
+    }
+
+    private static <T> T pick(Random random, List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
     /** Most files are read only at a start, and from the device only after a power cut. */
     private static History withFinalPowerCut(History history) {
-        Set<Integer> all = new TreeSet<>(
-                IntStream.rangeClosed(1, history.setup().nodes()).boxed().toList());
-        Step cut = new Step.Stop(all, Step.Ending.POWER_CUT, true);
+        Step cut = new Step.Stop(new TreeSet<>(history.setup().ids()), Step.Ending.POWER_CUT, true);
         return new History(history.seed(), history.setup(), concat(List.of(history.steps(), List.of(cut))));
     }
 

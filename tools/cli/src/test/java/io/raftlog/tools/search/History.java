@@ -18,23 +18,30 @@ record History(long seed, Setup setup, List<Step> steps) {
     static final int COMPACTED = 2;
     static final String CLUSTER_ID = "search";
 
+    enum Origin {
+        FOUNDED_TOGETHER,
+        /** Node 1 has founded the cluster alone, and is the only one in {@code cluster.nodes}. */
+        GROWN,
+        /** As {@link #GROWN}, and node 1 has since got {@code cluster.state=existing}, so it must never found a cluster again. */
+        GROWN_AS_GUIDED
+    }
+
     /**
      * @param scrubMs the scrub's interval; 0 turns it off
      * @param checkpointMs a short one also purges the Raft logs, so that a replica that lags needs a seed
      * @param tiered whether the topics that are not compacted move their records to a bucket
-     * @param grown whether node 1 has founded the cluster alone, and is the only one in {@code cluster.nodes}
      */
-    record Setup(int nodes, long scrubMs, int checkpointMs, boolean tiered, boolean grown) {
+    record Setup(int nodes, long scrubMs, int checkpointMs, boolean tiered, Origin origin) {
         Setup(int nodes, long scrubMs, int checkpointMs) {
-            this(nodes, scrubMs, checkpointMs, false, false);
+            this(nodes, scrubMs, checkpointMs, false, Origin.FOUNDED_TOGETHER);
         }
 
         Setup withTiering() {
-            return new Setup(nodes, scrubMs, Math.min(checkpointMs, 5_000), true, grown);
+            return new Setup(nodes, scrubMs, Math.min(checkpointMs, 5_000), true, origin);
         }
 
-        Setup grownFromOneNode() {
-            return new Setup(nodes, scrubMs, checkpointMs, tiered, true);
+        Setup with(Origin other) {
+            return new Setup(nodes, scrubMs, checkpointMs, tiered, other);
         }
 
         List<Integer> ids() {
@@ -47,7 +54,7 @@ record History(long seed, Setup setup, List<Step> steps) {
         }
 
         int founders() {
-            return grown ? 1 : voters();
+            return origin == Origin.FOUNDED_TOGETHER ? voters() : 1;
         }
 
         Map<String, String> settings(int nodeId) {
@@ -61,6 +68,9 @@ record History(long seed, Setup setup, List<Step> steps) {
                     IntStream.rangeClosed(1, founders())
                             .mapToObj(id -> id + "@" + Network.addressOf(id))
                             .collect(Collectors.joining(",")));
+            if (origin == Origin.GROWN_AS_GUIDED && nodeId == 1) {
+                settings.put("cluster.state", "existing");
+            }
             settings.put("election.timeout.ms", "1000");
             settings.put("peer.silence.ms", "2500");
             settings.put("disk.ballast.bytes", "0");

@@ -107,7 +107,7 @@ final class HistoryRun implements Closeable {
         }
         this.clients = new Clients(machines, cluster.partitions(), ledger, new Random(history.seed()));
         this.operator = new Operator(machines, clients, cluster.partitions(), ledger);
-        this.foundings = new Foundings(machines, clients, trace);
+        this.foundings = new Foundings(machines, clients, history.setup().origin(), trace);
         this.spare = new Spare(folder.resolve("spare"), ledger);
         this.backups = new Backups(folder.resolve("backups"), machines, clients, spare, trace);
         this.drills = new Drills(folder, bucket, history, cluster.partitions(), ledger, trace);
@@ -411,7 +411,10 @@ final class HistoryRun implements Closeable {
         unmounted = true;
         ledger.mayBeFoundedAgain();
         start(machines.ids());
-        if (!machines.await(Foundings.MEETING_TIMEOUT, foundings::writeToStrangers)) {
+        if (!foundings.mayBeRepeated()) {
+            machines.pass(ENCOUNTER);
+            foundings.check();
+        } else if (!machines.await(Foundings.MEETING_TIMEOUT, foundings::writeToStrangers)) {
             trace.missed(step, "the empty nodes have founded no cluster");
         }
         Set<Integer> watched = new TreeSet<>();
@@ -586,7 +589,10 @@ final class HistoryRun implements Closeable {
         clients.readAll();
         if (requireService(metadataLost ? MAX_SETTLING : timeout)) {
             machines.pass(harmed.isEmpty() ? Duration.ZERO : MIN_SETTLING);
-            machines.await(Foundings.MEETING_TIMEOUT, () -> wiped.stream().allMatch(foundings::hasDecided));
+            machines.await(
+                    Foundings.MEETING_TIMEOUT,
+                    () -> wiped.stream().allMatch(foundings::hasDecided)
+                            || !foundings.unwanted().isEmpty());
             machines.await(MAX_SETTLING, () -> {
                 followHints();
                 return operator.isSettled();

@@ -2,7 +2,9 @@ package io.raftlog.tools.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.tier.LongRunning;
 import io.raftlog.tier.Slow;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -159,6 +161,61 @@ class KnownHistoriesTest {
             new Step.DamageFiles(Set.of(1), Step.FileKind.TOP_LEVEL, true, Step.Harm.TRUNCATE, Step.Moment.STOPPED),
             new Step.Stop(Set.of(1), Step.Ending.POWER_CUT, true));
 
+    /** Empty nodes found a second cluster, which must neither delete nor outvote the metadata of the volumes that return. */
+    private static final History ONE_START_WITHOUT_VOLUMES = new History(
+            -21,
+            new History.Setup(3, DAILY, 30_000),
+            new Step.Write(0, 10, 20),
+            new Step.Transact(0, true),
+            new Step.StartWithoutVolumes(List.of(3, 1, 2)));
+
+    /** The new machine knows no other node, and must not found a second cluster. */
+    private static final History FIRST_MACHINE_OF_A_GROWN_CLUSTER_LOST = new History(
+            -22,
+            new History.Setup(3, DAILY, 30_000).with(History.Origin.GROWN),
+            new Step.Write(0, 4, 20),
+            new Step.Wipe(Set.of(1)));
+
+    /** Nobody can keep node 1 from founding a second cluster. That must give way when the others return. */
+    private static final History FIRST_MACHINE_LOST_WHILE_THE_OTHERS_ARE_DOWN = new History(
+            -27,
+            new History.Setup(3, DAILY, 30_000).with(History.Origin.GROWN),
+            new Step.Write(0, 4, 20),
+            new Step.Stop(THREE, Step.Ending.CLEAN_STOP, false),
+            new Step.Wipe(Set.of(1)),
+            new Step.Pause(5_000),
+            new Step.StartAll());
+
+    /** The clone's election gives its manifest the highest term, but only the original has the later records. */
+    private static History drillAndTieredRestore(long seed, boolean trims) {
+        return new History(
+                seed,
+                new History.Setup(1, DAILY, 300).withTiering(),
+                new Step.Write(1, 4, 3_000),
+                new Step.Pause(2_500),
+                new Step.Snapshot(0),
+                new Step.Drill(trims),
+                new Step.Write(1, 4, 3_000),
+                new Step.Pause(2_500),
+                new Step.Write(1, 1, 20),
+                new Step.Pause(2_500),
+                new Step.RestoreTiered());
+    }
+
+    /** The rollback brings back records that precede the large file of the first backup. */
+    private static History backupsAroundARollback(long seed, Step.Store store) {
+        return new History(
+                seed,
+                new History.Setup(1, DAILY, 300),
+                new Step.Write(0, 4, 3_000),
+                Step.Write.large(0),
+                new Step.Snapshot(0),
+                new Step.Trim(0, 10),
+                new Step.Backup(store, 2),
+                new Step.Restore(Set.of(1)),
+                new Step.Backup(store, 1));
+    }
+
     /** Only the journal has the records behind the damaged one. The seed decides where the bit is. */
     private static History powerCutWithDamagedJournal(long seed) {
         return new History(
@@ -185,29 +242,45 @@ class KnownHistoriesTest {
 
     @Example
     void everyFaultHitsAndNoHistoryBreaksALaw() throws Exception {
+        assertHitsWithoutFinding(
+                FAILED_WRITEBACK_ON_ALL_NODES,
+                OTHER_DAMAGE_ON_EACH_REPLICA,
+                CLONED_MACHINES,
+                SNAPSHOTS_OF_ALL_VOLUMES,
+                DAMAGED_TRANSACTION_INDEX,
+                DAMAGED_CHECKPOINT_AND_BATCH,
+                TWO_WIPED_AND_ONE_QUARANTINED,
+                DAMAGED_BATCH_AND_LOST_RAFT_LOG,
+                powerCutWithDamaged(-5, Step.FileKind.CHECKPOINT),
+                powerCutWithDamaged(-6, Step.FileKind.SAVED_LOG),
+                TIERED_WITHOUT_ANY_CHECKPOINT,
+                POWER_CUT_IN_QUARANTINE,
+                powerCutWithDamagedJournal(-17),
+                TWO_VOTERS_WITHOUT_METADATA,
+                DAMAGED_CHECKPOINT_AND_LAST_BATCH,
+                FAILING_DISKS_AND_POWER_CUT,
+                DAMAGE_ON_A_SINGLE_NODE,
+                FIRST_MACHINE_OF_A_GROWN_CLUSTER_LOST);
+    }
+
+    @LongRunning("runs clones, second clusters and restores")
+    @Example
+    void noClusterIsFoundedTwiceAndNoRestoreIsShort() throws Exception {
+        assertHitsWithoutFinding(
+                ONE_START_WITHOUT_VOLUMES,
+                FIRST_MACHINE_LOST_WHILE_THE_OTHERS_ARE_DOWN,
+                drillAndTieredRestore(-23, false),
+                drillAndTieredRestore(-24, true),
+                backupsAroundARollback(-25, Step.Store.FOLDER),
+                backupsAroundARollback(-26, Step.Store.BUCKET));
+    }
+
+    private static void assertHitsWithoutFinding(History... histories) throws Exception {
         var results = ClusterSearchTest.assertNoFinding(
-                Stream.of(
-                        FAILED_WRITEBACK_ON_ALL_NODES,
-                        OTHER_DAMAGE_ON_EACH_REPLICA,
-                        CLONED_MACHINES,
-                        SNAPSHOTS_OF_ALL_VOLUMES,
-                        DAMAGED_TRANSACTION_INDEX,
-                        DAMAGED_CHECKPOINT_AND_BATCH,
-                        TWO_WIPED_AND_ONE_QUARANTINED,
-                        DAMAGED_BATCH_AND_LOST_RAFT_LOG,
-                        powerCutWithDamaged(-5, Step.FileKind.CHECKPOINT),
-                        powerCutWithDamaged(-6, Step.FileKind.SAVED_LOG),
-                        TIERED_WITHOUT_ANY_CHECKPOINT,
-                        POWER_CUT_IN_QUARANTINE,
-                        powerCutWithDamagedJournal(-17),
-                        TWO_VOTERS_WITHOUT_METADATA,
-                        DAMAGED_CHECKPOINT_AND_LAST_BATCH,
-                        FAILING_DISKS_AND_POWER_CUT,
-                        DAMAGE_ON_A_SINGLE_NODE),
-                5);
+                Stream.of(histories), Integer.getInteger("raftlog.search.clusters", 5));
 
         assertThat(results)
-                .as("histories with a fault that has hit nothing")
+                .as("histories with a step that has hit nothing")
                 .filteredOn(result -> !result.misses().isEmpty())
                 .isEmpty();
     }

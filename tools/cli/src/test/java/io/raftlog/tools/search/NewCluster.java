@@ -32,7 +32,8 @@ record NewCluster(List<PartitionId> partitions, Map<Integer, Map<Path, byte[]>> 
     private static final Map<History.Setup, NewCluster> BY_SETUP = new HashMap<>();
 
     static synchronized NewCluster of(History.Setup like, Path folder) throws IOException {
-        var setup = new History.Setup(like.nodes(), 0, 300, false, like.grown());
+        var setup = new History.Setup(like.nodes(), 0, 300)
+                .with(like.origin() == History.Origin.GROWN_AS_GUIDED ? History.Origin.GROWN : like.origin());
         NewCluster cluster = BY_SETUP.get(setup);
         if (cluster == null) {
             cluster = create(setup, folder);
