@@ -405,6 +405,44 @@ class BackupCommandsTest {
         assertThat(run("backup", "--verify", "waiting")).startsWith("valid");
     }
 
+    @LongRunning("waits for a compaction")
+    @ParameterizedTest
+    @ValueSource(strings = {"delete", "compact"})
+    void transactionsAndCompactionMakeNoOtherHistory(String policy) throws Exception {
+        String topic = "ledger-" + policy;
+        run("topic", "create", topic, "-p", "1", "-c", "cleanup.policy=" + policy);
+        Map<String, Object> settings =
+                Map.of("bootstrap.servers", cluster.kafkaServers(), "transactional.id", topic, "linger.ms", "1000");
+        try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+            producer.initTransactions();
+            for (int round = 0; round < 2; round++) {
+                for (boolean commits : List.of(true, false, true)) {
+                    producer.beginTransaction();
+                    producer.send(new ProducerRecord<>(topic, "replaced", "value"));
+                    producer.send(new ProducerRecord<>(topic, "kept" + round, "value"));
+                    producer.send(new ProducerRecord<>(topic, "deleted" + round, null));
+                    producer.flush();
+                    if (commits) {
+                        producer.commitTransaction();
+                    } else {
+                        producer.abortTransaction();
+                    }
+                }
+                if (round == 1 && policy.equals("compact")) {
+                    run("topic", "compact", topic, "--now", "--wait", "1m");
+                }
+                TestStdio command =
+                        TestStdio.create(folder, Map.of("RAFTLOG_BOOTSTRAP", cluster.bootstrapServers()), "");
+
+                assertThat(command.run("backup", "--to", topic, "-t", topic, "--keep", "1"))
+                        .isZero();
+
+                assertThat(command.stderr()).doesNotContain("another history");
+                assertThat(files(topic, "backup.json")).hasSize(1);
+            }
+        }
+    }
+
     @Test
     void aBackupThatFailsLeavesNothingUnfinishedAndTheNextOneSucceeds() throws Exception {
         run("topic", "create", "large", "-p", "2");
