@@ -27,6 +27,7 @@
 
   <modules>
     <module>client-sdk</module>
+    <module>raft-log/ratis</module>
     <module>raft-log</module>
     <module>partition-manager</module>
     <module>tools/local</module>
@@ -171,6 +172,11 @@
       <dependency>
         <groupId>io.raftlog</groupId>
         <artifactId>raftlog-client-unshaded</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.raftlog</groupId>
+        <artifactId>raftlog-ratis</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

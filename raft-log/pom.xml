@@ -17,12 +17,8 @@
       <artifactId>raftlog-protocol</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-metrics-api</artifactId>
+      <groupId>io.raftlog</groupId>
+      <artifactId>raftlog-ratis</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.guava</groupId>

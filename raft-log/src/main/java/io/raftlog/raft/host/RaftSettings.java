@@ -1,7 +1,6 @@
 package io.raftlog.raft.host;
 
 import io.raftlog.raft.transport.PeerRpcType;
-import io.raftlog.raft.workaround.ElectionTimers;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.RaftConfigKeys;
@@ -45,9 +44,6 @@ final class RaftSettings {
     private static void sizes(RaftProperties properties) {
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, MAX_ENTRY);
         RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf("64MB"));
-        // Keep the retry cache short-lived. Producer sequences already deduplicate retries, so the cache would only
-        // waste memory on every replica.
-        RaftServerConfigKeys.RetryCache.setExpiryTime(properties, seconds(5));
     }
 
     private static void timing(RaftProperties properties, RaftHost.Config config) {
@@ -55,8 +51,6 @@ final class RaftSettings {
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(election));
         // Voters grant pre-votes after the minimum, so a follower that waits for the maximum finds them ready.
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(election * 5 / 3));
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, ElectionTimers.SLEEP);
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, ElectionTimers.SLEEP);
         // The maximum lag, in entries, at which a new member becomes a voter. Ratis' default would promote a member
         // that is still far behind.
         RaftServerConfigKeys.setStagingCatchupGap(properties, STAGING_CATCHUP_GAP);

@@ -24,7 +24,6 @@ import io.raftlog.raft.transport.InvalidMessageException;
 import io.raftlog.raft.transport.LogMatching;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.workaround.ClosingLeader;
-import io.raftlog.raft.workaround.ProposalPermits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -278,7 +277,6 @@ public class RatisStateMachine extends BaseStateMachine
     /** Called by the apply thread for a configuration entry. Each leader begins its term with such an entry. */
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
-        orHalt("replacing the permits of proposals", () -> ProposalPermits.replaceIn(group().division()));
         LogEntryProto entry = LogEntryProto.newBuilder()
                 .setTerm(term)
                 .setIndex(index)
@@ -375,8 +373,7 @@ public class RatisStateMachine extends BaseStateMachine
             ProposalRouter.forwarderOf(request.getMessage())
                     .ifPresent(nodeId -> machine.validateForwarded(Bytes.buffer(proposal.command()), nodeId));
         } catch (RuntimeException e) {
-            // Drop the cause and truncate the message to save memory. Both may contain the command, and Ratis'
-            // retry cache keeps the exception for seconds.
+            // Drop the cause and truncate the message to save memory. Both may contain the command.
             transaction.setException(new ProposalRejectedException(
                     Ascii.truncate(String.valueOf(e.getMessage()), MAX_REASON_LENGTH, "...")));
         }

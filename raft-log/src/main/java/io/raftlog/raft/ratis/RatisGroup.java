@@ -6,7 +6,6 @@ import io.raftlog.raft.RaftGroupStatus;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.raft.workaround.ApplySignal;
-import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.SharedThreads;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -76,7 +75,6 @@ public final class RatisGroup implements RaftGroupHandle {
     public void installWorkarounds() throws IOException {
         RaftServer.Division replica = division();
         ApplySignal.replaceIn(replica);
-        ElectionTimers.keepAsleep(replica);
         SharedThreads.replaceIn(
                 replica,
                 task -> transport().repliesTo(replica.getInfo().getLeaderId()).execute(task));

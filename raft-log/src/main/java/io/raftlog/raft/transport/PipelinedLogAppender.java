@@ -46,6 +46,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     /** The bytes reserved from the {@link AppendBudget} for an entry whose size is not known yet. */
     private static final long ESTIMATED_ENTRY_BYTES = 256 << 10;
 
+    private static final long COMMIT_INFO_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final HeartbeatRounds rounds;
     private final AtomicLong callIds = new AtomicLong();
     /** Its lock is never held during I/O, or while another lock is taken. */
@@ -73,6 +75,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     /** The next request's entries while they are read. Used only by steps. */
     private @Nullable Read reading;
+
+    /** Used only by steps. */
+    private long commitInfosDueNanos = System.nanoTime();
 
     /** A batch that holds its bytes of the {@link AppendBudget}. It is obsolete once its run has ended. */
     private record Read(long run, @Nullable TermIndex previous, AppendBatch batch) {}
@@ -458,7 +463,9 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                         getRaftLog(), previous, getFollower().getNextIndex())
                 : LogMatching.UNKNOWN;
         AppendEntriesRequestProto message = LogMatching.withFingerprint(
-                getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, callId), fingerprint);
+                withCommitInfosIfDue(
+                        getLeaderState().newAppendEntriesRequestProto(getFollower(), entries, previous, callId)),
+                fingerprint);
         var request = new Request(
                 run,
                 callId,
@@ -484,6 +491,18 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                 failed(run, failure);
             }
         });
+    }
+
+    /** Adds the members' commit indexes, up to which the follower may purge, to each heartbeat and to a few appends. */
+    private AppendEntriesRequestProto withCommitInfosIfDue(AppendEntriesRequestProto append) {
+        long now = System.nanoTime();
+        if (append.getEntriesCount() > 0 && now - commitInfosDueNanos < 0) {
+            return append;
+        }
+        commitInfosDueNanos = now + COMMIT_INFO_INTERVAL_NANOS;
+        return append.toBuilder()
+                .addAllCommitInfos(getServer().getCommitInfos())
+                .build();
     }
 
     /** Copies the indexes to Ratis. The lock keeps an older copy from overtaking this one. */

@@ -1,11 +1,11 @@
 package io.raftlog.raft.workaround;
 
-import java.lang.reflect.Method;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.RaftServerImpl;
+import org.apache.ratis.server.impl.ServerState;
 import org.apache.ratis.util.AwaitForSignal;
 
 /**
@@ -19,9 +19,6 @@ public final class ApplySignal extends AwaitForSignal {
     /** The maximum wait. If Ratis ever fails to signal a commit, the watchdog calls {@link #wake} sooner. */
     private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private static final Method NOTIFY =
-            RatisInternals.method(RatisInternals.type("StateMachineUpdater"), "notifyUpdater");
-
     /** Keeps a signal until the next wait. */
     private final BlockingQueue<Boolean> pending = new ArrayBlockingQueue<>(1);
 
@@ -34,18 +31,14 @@ public final class ApplySignal extends AwaitForSignal {
      * creates the log and the apply thread lazily, so this call creates both.
      */
     public static void replaceIn(RaftServer.Division division) {
-        create(division, "log");
-        RatisInternals.set(
-                create(division, "stateMachineUpdater"), "awaitForSignal", new ApplySignal(division.getMemberId()));
-    }
-
-    private static Object create(RaftServer.Division division, String memoized) {
-        return ((Supplier<?>) RatisInternals.get(RatisInternals.get(division, "state"), memoized)).get();
+        ServerState state = ((RaftServerImpl) division).getState();
+        var _ = state.log.get();
+        state.stateMachineUpdater.get().awaitForSignal = new ApplySignal(division.getMemberId());
     }
 
     /** Makes the division's apply thread look for committed entries. */
     public static void wake(RaftServer.Division division) {
-        RatisInternals.invoke(NOTIFY, create(division, "stateMachineUpdater"));
+        ((RaftServerImpl) division).getState().stateMachineUpdater.get().notifyUpdater();
     }
 
     @Override

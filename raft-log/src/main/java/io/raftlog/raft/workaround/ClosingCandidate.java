@@ -1,7 +1,9 @@
 package io.raftlog.raft.workaround;
 
-import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.LeaderElection;
+import org.apache.ratis.server.impl.RaftServerImpl;
+import org.apache.ratis.server.impl.RoleInfo;
 
 /**
  * Ensures that no election writes to a replica's directory once the replica has closed.
@@ -23,11 +25,10 @@ public final class ClosingCandidate {
      */
     public static ClosingCandidate of(RaftServer.Division replica) {
         synchronized (replica) {
-            Object role = RatisInternals.get(replica, "role");
-            RatisInternals.invoke(
-                    RatisInternals.method(role.getClass(), "setLeaderElectionPause", boolean.class), role, true);
-            Object election = ((AtomicReference<?>) RatisInternals.get(role, "leaderElection")).get();
-            return new ClosingCandidate(election == null ? new Object() : RatisInternals.get(election, "server"));
+            RoleInfo role = ((RaftServerImpl) replica).getRole();
+            role.setLeaderElectionPause(true);
+            LeaderElection election = role.leaderElection.get();
+            return new ClosingCandidate(election == null ? new Object() : election.server);
         }
     }
 

@@ -1,8 +1,9 @@
 package io.raftlog.raft.workaround;
 
-import java.lang.reflect.Method;
 import java.util.Arrays;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.LeaderStateImpl;
+import org.apache.ratis.server.impl.RaftServerImpl;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.slf4j.Logger;
@@ -16,13 +17,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class DirectCommit {
     private static final Logger LOG = LoggerFactory.getLogger(DirectCommit.class);
-    private static final Class<?> LEADER = RatisInternals.type("LeaderStateImpl");
-    private static final Method IS_RUNNING = RatisInternals.method(LEADER, "isRunning");
-    private static final Method UPDATE_COMMIT = RatisInternals.method(LEADER, "updateCommit");
-    private static final Method TRANSFER =
-            RatisInternals.method(RatisInternals.type("RaftServerImpl"), "getTransferLeadership");
-    private static final Method CONTINUE_TRANSFER = RatisInternals.method(
-            RatisInternals.type("TransferLeadership"), "onFollowerAppendEntriesReply", FollowerInfo.class);
 
     private DirectCommit() {}
 
@@ -31,7 +25,7 @@ public final class DirectCommit {
         if (leader.isFollowerBootstrapping(follower) || !tryCommit(replica, leader, follower.getMatchIndex())) {
             leader.onFollowerSuccessAppendEntries(follower);
         } else {
-            RatisInternals.invoke(CONTINUE_TRANSFER, RatisInternals.query(TRANSFER, replica), follower);
+            ((RaftServerImpl) replica).getTransferLeadership().onFollowerAppendEntriesReply(follower);
         }
     }
 
@@ -49,7 +43,7 @@ public final class DirectCommit {
                 return false;
             }
             try {
-                RatisInternals.invoke(UPDATE_COMMIT, leader);
+                ((LeaderStateImpl) leader).updateCommit();
                 return true;
             } catch (RuntimeException e) {
                 LOG.warn("{}: a commit has failed, and is left to the leader's own thread", replica.getMemberId(), e);
@@ -61,7 +55,7 @@ public final class DirectCommit {
     /** A change of members stays with the leader's own thread, because its commit may stop the leader. */
     private static boolean isSettled(RaftServer.Division replica, LeaderState leader) {
         var members = replica.getRaftConf();
-        return (boolean) RatisInternals.query(IS_RUNNING, leader)
+        return ((LeaderStateImpl) leader).isRunning()
                 && members.getLogEntryIndex() <= replica.getRaftLog().getLastCommittedIndex()
                 && members.getPeer(replica.getId()) != null;
     }

@@ -1,8 +1,8 @@
 package io.raftlog.raft.workaround;
 
-import java.lang.reflect.Method;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.RaftServerImpl;
 import org.apache.ratis.util.LifeCycle;
 
 /**
@@ -16,11 +16,6 @@ import org.apache.ratis.util.LifeCycle;
  */
 public final class JoiningVoter {
     private static final String REASON = "its configuration names it as a voter";
-    private static final Class<?> SERVER = RatisInternals.type("RaftServerImpl");
-    private static final Method SET_ROLE = RatisInternals.method(SERVER, "setRole", RaftPeerRole.class, Object.class);
-    private static final Method ROLE = RatisInternals.method(SERVER, "getRole");
-    private static final Method START_TIMER =
-            RatisInternals.method(ROLE.getReturnType(), "startFollowerState", SERVER, Object.class);
 
     private JoiningVoter() {}
 
@@ -34,11 +29,11 @@ public final class JoiningVoter {
             if (!RatisCandidate.hasVote(replica)) {
                 return;
             }
+            var server = (RaftServerImpl) replica;
             if (replica.getInfo().isListener()) {
-                RatisInternals.invoke(SET_ROLE, replica, RaftPeerRole.FOLLOWER, REASON);
-            } else if (((LifeCycle) RatisInternals.get(replica, "lifeCycle"))
-                    .compareAndTransition(LifeCycle.State.STARTING, LifeCycle.State.RUNNING)) {
-                RatisInternals.invoke(START_TIMER, RatisInternals.query(ROLE, replica), replica, REASON);
+                server.setRole(RaftPeerRole.FOLLOWER, REASON);
+            } else if (server.lifeCycle.compareAndTransition(LifeCycle.State.STARTING, LifeCycle.State.RUNNING)) {
+                server.getRole().startFollowerState(server, REASON);
             }
         }
     }

@@ -2,10 +2,10 @@ package io.raftlog.raft.workaround;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.reflect.Method;
 import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.RaftServerImpl;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.JavaUtils;
 
@@ -33,29 +33,26 @@ public interface LogOwner {
      * when it is first needed.
      */
     static void replaceLog(RaftServer.Division replica, Function<LogOwner, RaftLog> factory) {
-        Object state = RatisInternals.get(replica, "state");
-        Method commit = RatisInternals.method(replica.getClass(), "submitUpdateCommitEvent");
-        Method truncate = RatisInternals.method(replica.getClass(), "notifyTruncatedLogEntry", LogEntryProto.class);
-        Method configure = RatisInternals.method(state.getClass(), "setRaftConf", LogEntryProto.class);
+        var server = (RaftServerImpl) replica;
         var owner = new LogOwner() {
             @Override
             public void flushed() {
                 if (DirectCommit.mayCommitAfterFlush(replica)) {
-                    RatisInternals.invoke(commit, replica);
+                    server.submitUpdateCommitEvent();
                 }
             }
 
             @Override
             public void truncated(LogEntryProto entry) {
-                RatisInternals.invoke(truncate, replica, entry);
+                server.notifyTruncatedLogEntry(entry);
             }
 
             @Override
             public void configure(LogEntryProto entry) {
-                RatisInternals.invoke(configure, state, entry);
+                server.getState().setRaftConf(entry);
             }
         };
-        RatisInternals.set(state, "log", JavaUtils.memoize(() -> {
+        server.getState().log = JavaUtils.memoize(() -> {
             RaftLog log = factory.apply(owner);
             try {
                 log.open(log.getSnapshotIndex(), owner::configure);
@@ -63,6 +60,6 @@ public interface LogOwner {
                 throw new UncheckedIOException(e);
             }
             return log;
-        }));
+        });
     }
 }

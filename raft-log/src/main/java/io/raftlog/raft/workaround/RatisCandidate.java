@@ -1,7 +1,7 @@
 package io.raftlog.raft.workaround;
 
-import java.lang.reflect.Method;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.RaftServerImpl;
 
 /**
  * Starts an election at once, by calling the same method as Ratis' election timer, under the same lock. Ratis still
@@ -14,10 +14,6 @@ import org.apache.ratis.server.RaftServer;
  * <p>Thread-safe.
  */
 public final class RatisCandidate {
-    private static final Class<?> SERVER = RatisInternals.type("RaftServerImpl");
-    private static final Method IS_RUNNING = RatisInternals.method(SERVER, "isRunning");
-    private static final Method CHANGE_TO_CANDIDATE = RatisInternals.method(SERVER, "changeToCandidate", boolean.class);
-
     private RatisCandidate() {}
 
     /**
@@ -44,8 +40,7 @@ public final class RatisCandidate {
     }
 
     private static boolean isRunningFollower(RaftServer.Division division) {
-        return (boolean) RatisInternals.query(IS_RUNNING, division)
-                && division.getInfo().isFollower();
+        return ((RaftServerImpl) division).isRunning() && division.getInfo().isFollower();
     }
 
     /**
@@ -57,7 +52,7 @@ public final class RatisCandidate {
     }
 
     private static boolean change(RaftServer.Division division, boolean inHigherTerm) {
-        RatisInternals.invoke(CHANGE_TO_CANDIDATE, division, inHigherTerm);
+        ((RaftServerImpl) division).changeToCandidate(inHigherTerm);
         return true;
     }
 }

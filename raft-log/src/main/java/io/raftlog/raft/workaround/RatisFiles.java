@@ -6,10 +6,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.storage.FilelessRaftStorage;
-import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import org.apache.ratis.server.impl.RaftServerImpl;
+import org.apache.ratis.server.impl.ServerState;
+import org.apache.ratis.server.storage.RaftStorageImpl;
 import org.apache.ratis.util.MemoizedCheckedSupplier;
+import org.apache.ratis.util.SizeInBytes;
 
 /**
  * Keeps Ratis away from the files in which it would store a group's vote and members. raftlog keeps both in files of its own.
@@ -29,13 +33,23 @@ public final class RatisFiles {
      * does not list the directories of all groups to find it.
      */
     public static void detach(RaftServer.Division replica, Path groupDirectory) throws IOException {
-        var storage =
-                (MemoizedCheckedSupplier<?, ?>) RatisInternals.get(RatisInternals.get(replica, "state"), "raftStorage");
-        if (storage.isInitialized()) {
-            ((RaftStorage) storage.getUnchecked()).close();
+        ServerState state = ((RaftServerImpl) replica).getState();
+        if (state.raftStorage.isInitialized()) {
+            state.raftStorage.get().close();
         }
-        RatisInternals.set(
-                storage.getClass().getSuperclass(), storage, "value", new FilelessRaftStorage(groupDirectory.toFile()));
+        state.raftStorage = MemoizedCheckedSupplier.valueOf(() -> new FilelessStorage(groupDirectory));
+        // Ratis expects the storage to have been created.
+        state.raftStorage.get();
+    }
+
+    /** Only names a group's directory, and writes and locks nothing in it. */
+    private static final class FilelessStorage extends RaftStorageImpl {
+        FilelessStorage(Path directory) {
+            super(directory.toFile(), SizeInBytes.ZERO, StartupOption.RECOVER, CorruptionPolicy.getDefault());
+        }
+
+        @Override
+        public void writeRaftConfiguration(LogEntryProto configuration) {}
     }
 
     /** Call this each time before Ratis opens a group's directory. Nothing needs to be durable. */

@@ -5,6 +5,7 @@ import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.RaftServerImpl;
 
 /**
  * Makes a follower handle appends on a pool that the whole node shares, instead of on Ratis' per-group executor.
@@ -25,7 +26,7 @@ public final class SharedThreads extends AbstractExecutorService {
 
     /** Replaces the executor of a replica (a Ratis division) that is being opened. */
     public static void replaceIn(RaftServer.Division division, Executor threads) {
-        RatisInternals.set(division, "serverExecutor", new SharedThreads(threads));
+        ((RaftServerImpl) division).serverExecutor = new SharedThreads(threads);
     }
 
     @Override

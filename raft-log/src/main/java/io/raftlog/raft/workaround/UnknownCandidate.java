@@ -1,6 +1,6 @@
 package io.raftlog.raft.workaround;
 
-import java.lang.reflect.Method;
+import java.io.IOException;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -10,6 +10,8 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.impl.RaftServerImpl;
+import org.apache.ratis.server.impl.ServerState;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.LifeCycle;
 
@@ -24,14 +26,6 @@ import org.apache.ratis.util.LifeCycle;
  */
 public final class UnknownCandidate {
     private static final String REASON = "it votes for a member of a later configuration";
-    private static final Class<?> SERVER = RatisInternals.type("RaftServerImpl");
-    private static final Method CHANGE_TO_FOLLOWER = RatisInternals.method(
-            SERVER, "changeToFollower", long.class, boolean.class, boolean.class, Object.class, AtomicBoolean.class);
-    private static final Method STATE = RatisInternals.method(SERVER, "getState");
-    private static final Method LAST_ENTRY = RatisInternals.method(STATE.getReturnType(), "getLastEntry");
-    private static final Method GRANT_VOTE =
-            RatisInternals.method(STATE.getReturnType(), "grantVote", RaftPeerId.class);
-    private static final Method PERSIST_VOTE = RatisInternals.method(STATE.getReturnType(), "persistMetadata");
 
     private UnknownCandidate() {}
 
@@ -40,7 +34,8 @@ public final class UnknownCandidate {
      * persisted.
      */
     public static RequestVoteReplyProto reconsider(
-            RaftServer.Division replica, RequestVoteRequestProto request, RequestVoteReplyProto reply) {
+            RaftServer.Division replica, RequestVoteRequestProto request, RequestVoteReplyProto reply)
+            throws IOException {
         RaftPeerId candidate = RaftPeerId.valueOf(request.getServerRequest().getRequestorId());
         if (reply.getServerReply().getSuccess() || !isUnknown(candidate, replica)) {
             return reply;
@@ -49,17 +44,22 @@ public final class UnknownCandidate {
                 .setServerReply(reply.getServerReply().toBuilder().setSuccess(true));
         CompletableFuture<?> roleChanged;
         synchronized (replica) {
-            Object state = RatisInternals.query(STATE, replica);
+            var server = (RaftServerImpl) replica;
+            ServerState state = server.getState();
             if (!mayVote(replica.getInfo(), request) || !isBehind(state, request)) {
                 return reply;
             }
             if (request.getPreVote()) {
                 return vote.build();
             }
-            roleChanged = (CompletableFuture<?>) RatisInternals.query(
-                    CHANGE_TO_FOLLOWER, replica, request.getCandidateTerm(), true, false, REASON, new AtomicBoolean());
-            RatisInternals.invoke(GRANT_VOTE, state, candidate);
-            RatisInternals.invoke(PERSIST_VOTE, state);
+            roleChanged = server.changeToFollower(
+                    request.getCandidateTerm(),
+                    /* force= */ true,
+                    /* allowListener= */ false,
+                    REASON,
+                    new AtomicBoolean());
+            state.grantVote(candidate);
+            state.persistMetadata();
         }
         // The replica's own election needs the lock to end.
         roleChanged.join();
@@ -82,8 +82,8 @@ public final class UnknownCandidate {
     }
 
     /** A candidate whose log is not ahead has no later configuration: it is a member that was removed. */
-    private static boolean isBehind(Object state, RequestVoteRequestProto request) {
-        var own = (TermIndex) RatisInternals.invoke(LAST_ENTRY, state);
+    private static boolean isBehind(ServerState state, RequestVoteRequestProto request) {
+        TermIndex own = state.getLastEntry();
         return request.getCandidateLastEntry().getTerm() > 0
                 && (own == null || own.compareTo(TermIndex.valueOf(request.getCandidateLastEntry())) < 0);
     }

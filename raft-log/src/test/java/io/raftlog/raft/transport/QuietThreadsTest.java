@@ -158,17 +158,15 @@ class QuietThreadsTest {
                         == members.size());
     }
 
-    /** No timer's thread wakes, although the leader's loss is noticed only by the election timeout. */
+    /** No timer has a thread, although the leader's loss is noticed only by the election timeout. */
     @Test
-    void aSilentLeaderIsReplacedWhileRatisTimersSleep() throws Exception {
+    void aSilentLeaderIsReplacedWithoutTheThreadsOfRatisTimers() throws Exception {
         List<RaftMember> members = startGroup(ELECTION_TIMEOUT);
         long heartbeatsBefore = sleepsOf("raft-heartbeats");
         await().atMost(DEADLINE).until(() -> sleepsOf("raft-heartbeats") - heartbeatsBefore >= 12L * hosts.size());
 
         assertThat(Stream.of(threads.dumpAllThreads(false, false)))
-                .filteredOn(thread -> thread.getThreadName().endsWith("-FollowerState"))
-                .isNotEmpty()
-                .allSatisfy(timer -> assertThat(timer.getWaitedCount()).isLessThanOrEqualTo(1));
+                .noneMatch(thread -> thread.getThreadName().endsWith("-FollowerState"));
         RaftHost leader = await().atMost(DEADLINE)
                 .until(
                         () -> hosts.stream()

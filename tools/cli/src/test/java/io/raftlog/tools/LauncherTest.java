@@ -193,14 +193,13 @@ class LauncherTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"25, false", "26, true"})
-    void nodesAndConsolesGetTheSameOptionsAsInALocalCluster(int version, boolean finalFields) throws Exception {
+    @CsvSource({"25", "26"})
+    void nodesAndConsolesGetTheSameOptionsAsInALocalCluster(int version) throws Exception {
         javaVersion(version + ".0.1");
 
         for (String noun : List.of("server", "console")) {
             String options = run(dist.resolve("bin/raftlog"), noun).out();
             assertThat(options.lines()).containsSequence(JvmOptions.ofServer(version));
-            assertThat(options.contains("final-field-mutation")).isEqualTo(finalFields);
         }
     }
 
@@ -405,6 +404,7 @@ class LauncherTest {
                 "client-sdk/protocol",
                 "client-sdk/client",
                 "client-sdk/junit",
+                "raft-log/ratis",
                 "raft-log",
                 "partition-manager",
                 "chaos-tests/checker",
