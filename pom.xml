@@ -107,8 +107,8 @@
          for random seeds. -->
     <raftlog.seed>1</raftlog.seed>
     <!-- Most tests end before the C2 JIT compiler pays off. Disabling it saves a third of the CPU time. It also shrinks the
-         code cache, which the cluster search would fill. -->
-    <surefire.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</surefire.compiler>
+         code cache, which the cluster search would fill. Without C2, the write barriers of G1 are expensive. -->
+    <surefire.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+UseParallelGC</surefire.compiler>
   </properties>
 
   <dependencyManagement>
