@@ -86,10 +86,13 @@ final class MetadataRecorder {
         for (int cluster = 0; cluster < 10; cluster++) {
             newCluster(ArbitraryCommands.NODES);
             apply(Commands.createTopic(ArbitraryCommands.TOPIC, "orders", 3, 3, Map.of(), 0, List.of()));
+            Map<Long, String> producers = new HashMap<>();
             for (int i = 0; i < 300; i++) {
                 Command command = ArbitraryCommands.next(random);
                 // A later release knows more levels and formats.
-                if (command.getRaiseLevel().getLevel() <= level && command.getFormat() <= 1) {
+                if (command.getRaiseLevel().getLevel() <= level
+                        && command.getFormat() <= 1
+                        && keepsProducerIdsApart(command, producers)) {
                     log.apply(command.toByteArray());
                 }
             }
@@ -100,6 +103,18 @@ final class MetadataRecorder {
                 .build());
         log.apply(new byte[0]);
         log.apply(new byte[] {-1});
+    }
+
+    /** A coordinator offers each producer id to one transactional id. A snapshot does not say which of two has got a shared one last. */
+    private static boolean keepsProducerIdsApart(Command command, Map<Long, String> offered) {
+        return command.getChangeTransactions().getChangesList().stream()
+                .filter(change -> change.hasBegin() || change.hasEnd())
+                .allMatch(change -> {
+                    long id = change.hasBegin()
+                            ? change.getBegin().getNewProducerId()
+                            : change.getEnd().getNewProducerId();
+                    return offered.computeIfAbsent(id, first -> change.getId()).equals(change.getId());
+                });
     }
 
     /** The other logs take these branches, but not at the boundary of their condition. */
