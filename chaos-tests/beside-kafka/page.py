@@ -112,6 +112,47 @@ The time runs until all partitions are served. Each figure is of one or two runs
 | 512 partitions, on warm nodes | 26 | 3.3 |
 | 1,000 partitions, on cold nodes | 78 | 14 |
 
+### A node with 2,400 replicas
+
+Three nodes had 2,400 partitions. More were not run, because such a node comes near the machine's limit of 20,000 open files. Each figure is of one
+or two runs, on a build before 0.9.0, in which a replica had more threads than now.
+
+| | |
+|---|---|
+| an idle node | 8 to 11% of a core |
+| all partitions have a leader again after `kill -9` of one node | 17 to 19 s |
+| the same after `kill -9` and a start of all nodes | 2 to 3 minutes |
+
+### Cores for a load
+
+This is the CPU time of all three nodes together, without TLS. It is computed from the [raw results](benchmarks/results.csv) of 0.10.0. The
+machine's host was contended at times, so dedicated cores may need the lower figures.
+
+| for each | cores |
+|---|---|
+| 1,000 writes a second that are batches of their own, with their reader | 1.3 to 3.0 |
+| 100 transactions a second from 16 producers, with three records each | 0.9 |
+| 100,000 small records a second in full batches, with their reader | 0.4 to 1.0 |
+| 100 MB/s written in batches of 64 KiB, to 8 or 512 partitions | 1.3 or 2.2 |
+| 100 MB/s read from the page cache, by Kafka's client or the SDK | 0.08 or 0.15 |
+| 100,000 jobs a second written to a queue and acknowledged | 1.0 |
+| 1,000 idle partitions | 0.2 |
+
+### Memory of a node
+
+In the [soak test](../how-to/testing.md#the-soak-test), with 26 partitions and 200 groups, about 40 MiB of a heap of 512 MiB were live. With 2,400
+replicas, a node had 1.6 GB resident. Both builds were before 0.9.0.
+
+### Bytes written to the disk
+
+The build was before 0.9.0.
+
+| batches | bytes that a node wrote for each byte that it stored |
+|---|---|
+| 64 KiB | 1.0 |
+| 16 KiB | 2.0 |
+| single records of 1 KB | 4.4 |
+
 ### A light writer beside a heavy one
 
 The heavy writer sends 40 MB/s, and each node has a cloud's disk. The build was between 0.9.0 and 0.10.0, with Java 17 and only the C1 compiler.
@@ -154,6 +195,14 @@ is of one run and includes the start, on a build shortly before 0.9.0, with Java
 | 12 partitions, 10,000 records/s | 367 ms |
 | 1,000 partitions, 500 records/s | 1.4 s |
 | 1,000 partitions, 2,000 records/s | 9 s |
+
+The mirror of a standby takes [moments](../design/mirror.md#the-moment-of-a-standby), which delay the source's commits. Eight transactional producers
+committed offsets, and both clusters and the mirror shared the cores. The figures are of one run, on a build between 0.9.0 and 0.10.0.
+
+| a commit on the source | p50 | p99 | longest |
+|---|---|---|---|
+| with the mirror | 11 ms | 27 ms | 0.4 s, in the first minute |
+| while the mirror is suspended | 7 ms | 17 ms | – |
 
 ### Compaction
 
