@@ -201,7 +201,7 @@ final class Foundings {
 
     private Set<ByteBuffer> foundingOf(int nodeId) throws IOException {
         return machines.volume(nodeId).read(Volume.View.WRITTEN_BACK).entrySet().stream()
-                .filter(file -> file.getKey().toString().startsWith("founding"))
+                .filter(file -> String.valueOf(file.getKey().getFileName()).startsWith("founding"))
                 .map(file -> ByteBuffer.wrap(file.getValue()))
                 .collect(Collectors.toSet());
     }

@@ -83,6 +83,9 @@ final class HistoryRun implements Closeable {
     /** Whether some nodes run without their volumes. */
     private boolean unmounted;
 
+    /** Whether the operator has run a recovery after the faults. */
+    private boolean hasRecovered;
+
     private final Set<Integer> withDiskFaults = new HashSet<>();
     private final Map<Integer, Integer> failures = new HashMap<>();
     private long lastHintNanos;
@@ -123,7 +126,7 @@ final class HistoryRun implements Closeable {
                 run.check();
             }
             run.endFaults(timeout);
-            run.backups.restoreAll();
+            run.backUpAndRestore();
             return run.trace;
         }
     }
@@ -138,6 +141,20 @@ final class HistoryRun implements Closeable {
         if (history.setup().tiered()) {
             operator.enableTiering();
         }
+    }
+
+    /** Restores all backups. After the operator's recovery, which no step can follow, it first repeats the last backup and tiered restore. */
+    private void backUpAndRestore() throws IOException {
+        for (Class<? extends Step> kind : List.of(Step.Backup.class, Step.RestoreTiered.class)) {
+            Optional<Step> last =
+                    history.steps().reversed().stream().filter(kind::isInstance).findFirst();
+            if (last.isPresent() && hasRecovered) {
+
+                trace.note(last.get().toString());
+                perform(last.get());
+            }
+        }
+        backups.restoreAll();
     }
 
     @Override
@@ -505,6 +522,7 @@ final class HistoryRun implements Closeable {
                     .forEach(kept -> ledger.mayAbandonFork(copies, kept.getTopic(), kept.getNodeId()));
         }
         ledger.recovered();
+        hasRecovered |= !byMistake;
         harmed.addAll(plan.getLostNodesList());
         foundings.giveUp(plan.getLostNodesList());
         if (byMistake) {
