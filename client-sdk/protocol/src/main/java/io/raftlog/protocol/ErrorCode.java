@@ -26,7 +26,7 @@ public enum ErrorCode {
             "The name of a topic must match " + Names.RULE + " and be neither . nor .. . An id has at most "
                     + Names.MAX_ID_BYTES + " bytes."),
     TOPIC_EXISTS(1003, false, DID_NOT_HAPPEN, "A topic of this name already exists."),
-    UNKNOWN_TOPIC(1004, false, DID_NOT_HAPPEN, "There is no such topic. Topics are never created automatically."),
+    UNKNOWN_TOPIC(1004, false, DID_NOT_HAPPEN, "There is no such topic."),
     UNKNOWN_PARTITION(1005, false, DID_NOT_HAPPEN, "The topic has no such partition."),
     INVALID_CONFIG(1006, false, DID_NOT_HAPPEN, "A configuration key is unknown or its value is out of range."),
     INVALID_PARTITION_COUNT(1007, false, DID_NOT_HAPPEN, "The partition count is out of range or would shrink."),
