@@ -169,7 +169,7 @@ final class RegistrationRules {
             return refuse(
                     ErrorCode.NODE_REMOVED,
                     "node " + node.nodeId() + " was removed from the cluster; its data directory is obsolete",
-                    "to rejoin the cluster, start it with an empty data.dir");
+                    "to rejoin the cluster, start it with an empty data.dir and cluster.state=existing");
         }
         draft.replaceDirectory(node);
         markMetadataLost(node);

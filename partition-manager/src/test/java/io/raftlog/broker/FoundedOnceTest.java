@@ -4,6 +4,7 @@ import static io.raftlog.broker.TestCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.ChangeNodeRequest;
 import io.raftlog.protocol.v1.Notice;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.protocol.v1.RecoverRequest;
@@ -66,6 +67,22 @@ class FoundedOnceTest {
         try (var nodes = new TestCluster(folder, 1).start().start(3)) {
             PartitionId id = grownWithRecord(nodes);
             nodes.stop(1);
+            nodes.files(1).wipe();
+
+            nodes.launch(1, PATIENT);
+
+            assertRejoined(nodes, id);
+        }
+    }
+
+    @LongRunning("a variant of the replacement that CI runs")
+    @Test
+    void theFirstNodeJoinsAgainAfterItsRemoval() throws Exception {
+        try (var nodes = new TestCluster(folder, 1).start().start(4)) {
+            PartitionId id = grownWithRecord(nodes);
+            nodes.stop(1);
+            nodes.changeNode(1, ChangeNodeRequest.Change.REMOVE_WITH_REPLICAS);
+            eventually().until(() -> nodes.metadata().getNodesCount() == 3);
             nodes.files(1).wipe();
 
             nodes.launch(1, PATIENT);

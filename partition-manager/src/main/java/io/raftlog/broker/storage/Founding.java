@@ -80,7 +80,8 @@ public final class Founding {
                     ErrorCode.WRONG_DATA_DIRECTORY,
                     "cannot read which cluster " + directory + " belongs to: " + e.getMessage(),
                     "copy the file " + file.path().getFileName()
-                            + " from another node of the cluster, or start the node with an empty data.dir",
+                            + " from another node of the cluster, or start the node with an empty data.dir and"
+                            + " cluster.state=existing",
                     e);
         }
     }

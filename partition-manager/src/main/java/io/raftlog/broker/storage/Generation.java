@@ -79,7 +79,7 @@ public final class Generation {
             throw new NodeStartException(
                     ErrorCode.WRONG_DATA_DIRECTORY,
                     "cannot read the generation of " + directory + ": " + e.getMessage(),
-                    "restore the file, or start the node with an empty data.dir",
+                    "restore the file, or start the node with an empty data.dir and cluster.state=existing",
                     e);
         }
     }
@@ -198,8 +198,8 @@ public final class Generation {
                 ErrorCode.NODE_FENCED,
                 "the cluster was recovered without node " + nodeId + ", so its data belongs to an abandoned history."
                         + " The files are kept",
-                "to rejoin the cluster, move data.dir away and start the node with an empty one; see"
-                        + " docs/how-to/lost-majority.md");
+                "to rejoin the cluster, move data.dir away and start the node with an empty one and"
+                        + " cluster.state=existing; see docs/how-to/lost-majority.md");
     }
 
     /**

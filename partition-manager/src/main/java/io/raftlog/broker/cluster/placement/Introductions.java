@@ -70,17 +70,20 @@ public final class Introductions implements FirstStart.Peers {
         };
     }
 
-    /** Sends the addresses of all known nodes to those that this node does not hear. Does not wait for them. */
+    /**
+     * Sends the addresses of all known nodes to those that this node does not hear. Does not wait for them. A founder that was removed
+     * gets them too, because it may return with an empty directory.
+     */
     public void introduce(Set<Integer> heard) {
         if (!directory.hasData()) {
             return;
         }
         Set<Integer> removed = metadata.images().latest().membership().removed().keySet();
         List<RaftMember> others = metadata.members().stream()
-                .filter(node -> node.nodeId() != self.nodeId() && !removed.contains(node.nodeId()))
+                .filter(node -> node.nodeId() != self.nodeId())
                 .toList();
         VoterView.Builder nodes = VoterView.newBuilder();
-        Stream.concat(Stream.of(self), others.stream())
+        Stream.concat(Stream.of(self), others.stream().filter(node -> !removed.contains(node.nodeId())))
                 .forEach(node -> nodes.addVotersBuilder()
                         .setNodeId(node.nodeId())
                         .setRaftAddress(node.address().toString()));

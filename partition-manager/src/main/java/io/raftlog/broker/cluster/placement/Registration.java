@@ -109,7 +109,7 @@ public final class Registration {
         return new NodeStartException(
                 ErrorCode.NODE_REMOVED,
                 "node " + node.nodeId() + " was removed from the cluster; its data directory is obsolete",
-                "to rejoin the cluster, start it with an empty data.dir");
+                "to rejoin the cluster, start it with an empty data.dir and cluster.state=existing");
     }
 
     private static NodeStartException metadataLost() {
