@@ -134,7 +134,7 @@ record Storage(
                 () -> ReplicaStateLimits.segmentBytes(replicas),
                 "raise segment.bytes and segment.ms of topics with many segments, or raise the heap");
         var epochs = new DirectoryEpochs(disk, directory.raft(), directory.hasData());
-        Founding founding = Founding.open(
+        var founding = new Founding(
                 config.nodeId(),
                 disk,
                 directory.root(),

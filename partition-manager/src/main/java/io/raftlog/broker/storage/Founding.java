@@ -3,7 +3,6 @@ package io.raftlog.broker.storage;
 import com.google.common.base.Ticker;
 import com.google.common.cache.CacheBuilder;
 import com.google.protobuf.ByteString;
-import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.metadata.FoundingId;
@@ -53,36 +52,24 @@ public final class Founding {
     /** The nodes of other foundings that this node has met lately, with their founding. */
     private final Map<Integer, Optional<FoundingId>> conflicts;
 
-    private volatile Optional<FoundingId> id;
+    private volatile Optional<FoundingId> id = Optional.empty();
     private volatile boolean metUsedNode;
 
-    private Founding(int nodeId, MirroredFile file, BooleanSupplier used, Ticker ticker) throws IOException {
+    /** @param used whether the directory has any state of a cluster */
+    public Founding(int nodeId, Disk disk, Path directory, BooleanSupplier used, Ticker ticker) {
         this.nodeId = nodeId;
-        this.file = file;
+        this.file = new MirroredFile(disk, directory.resolve("founding"), MAGIC, VERSION);
         this.used = used;
-        this.id = file.read().map(bytes -> new FoundingId(ByteStrings.uuid(ByteString.copyFrom(bytes))));
         this.conflicts = CacheBuilder.newBuilder()
                 .ticker(ticker)
                 .expireAfterWrite(CONFLICT_EXPIRY)
                 .maximumSize(MAX_CONFLICTS)
                 .<Integer, Optional<FoundingId>>build()
                 .asMap();
-    }
-
-    /** @param used whether the directory has any state of a cluster */
-    public static Founding open(int nodeId, Disk disk, Path directory, BooleanSupplier used, Ticker ticker)
-            throws NodeStartException {
-        var file = new MirroredFile(disk, directory.resolve("founding"), MAGIC, VERSION);
         try {
-            return new Founding(nodeId, file, used, ticker);
+            id = file.read().map(bytes -> new FoundingId(ByteStrings.uuid(ByteString.copyFrom(bytes))));
         } catch (IOException e) {
-            throw new NodeStartException(
-                    ErrorCode.WRONG_DATA_DIRECTORY,
-                    "cannot read which cluster " + directory + " belongs to: " + e.getMessage(),
-                    "copy the file " + file.path().getFileName()
-                            + " from another node of the cluster, or start the node with an empty data.dir and"
-                            + " cluster.state=existing",
-                    e);
+            LOG.warn("cannot read {}; the node takes the id from its metadata: {}", file.path(), e.toString());
         }
     }
 

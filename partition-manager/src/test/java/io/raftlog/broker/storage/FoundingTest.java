@@ -1,10 +1,8 @@
 package io.raftlog.broker.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Ticker;
-import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.metadata.FoundingId;
 import java.io.IOException;
@@ -94,7 +92,7 @@ class FoundingTest {
     }
 
     @Test
-    void theIdSurvivesTheDamageOfOneFileAndIsNeverGuessed() throws Exception {
+    void aDamagedIdComesFromItsCopyOrTheMetadataAndNeverFromAPeer() throws Exception {
         directoryOf("march");
 
         damage("founding");
@@ -102,7 +100,10 @@ class FoundingTest {
 
         damage("founding");
         damage("founding.copy");
-        assertThatThrownBy(() -> open(true)).isInstanceOf(NodeStartException.class);
+        Founding damaged = open(true);
+        assertThat(damaged.meet(2, idOf("july"), true)).isPresent();
+        damaged.adoptOwn(idOf("march").orElseThrow());
+        assertThat(open(true).id()).isEqualTo(idOf("march"));
     }
 
     private void damage(String file) throws IOException {
@@ -118,8 +119,8 @@ class FoundingTest {
         return open(!kind.equals("new"));
     }
 
-    private Founding open(boolean used) throws NodeStartException {
-        return Founding.open(1, new LocalDisk(), directory, () -> used, new Ticker() {
+    private Founding open(boolean used) {
+        return new Founding(1, new LocalDisk(), directory, () -> used, new Ticker() {
             @Override
             public long read() {
                 return nowNanos;

@@ -161,8 +161,8 @@ class FirstStartProperties {
             this.firstStart = start();
         }
 
-        private Founding open() throws Exception {
-            return Founding.open(nodeId, new LocalDisk(), directory, () -> founded, Ticker.systemTicker());
+        private Founding open() {
+            return new Founding(nodeId, new LocalDisk(), directory, () -> founded, Ticker.systemTicker());
         }
 
         private FirstStart start() {
