@@ -127,14 +127,18 @@ public final class MetadataHandler {
                     names.size() + " topic names exceed the limit of " + MAX_TOPIC_NAMES,
                     "request all topics instead, by naming none");
         }
+        List<UUID> missing = request.getMissingTopicIdsList().stream()
+                .map(id -> Protos.uuid("missing_topic_ids", id))
+                .toList();
         // Only a missing topic makes the request wait, so the wait would tell whether a hidden topic exists.
         return (request.getUpToDate()
                         ? freshImage()
                         : imageWith(names.stream().filter(view::showsTopic).toList()))
-                .thenApplyAsync(image -> describeCluster(image, names, view), executor);
+                .thenApplyAsync(image -> describeCluster(image, names, missing, view), executor);
     }
 
-    private GetMetadataResponse describeCluster(MetadataImage image, List<String> names, CallerView view) {
+    private GetMetadataResponse describeCluster(
+            MetadataImage image, List<String> names, List<UUID> missing, CallerView view) {
         var response = GetMetadataResponse.newBuilder()
                 .setClusterId(clusterId)
                 .setNodeId(nodeId)
@@ -142,6 +146,11 @@ public final class MetadataHandler {
                 .setMetadataVersion(image.version())
                 .setMovesPaused(image.membership().movesPaused())
                 .addAllMoves(view.filterMoves(MembershipHandler.moves(image)));
+        // A deleted topic has no name left to authorize by, and any request for its id tells that it is gone.
+        missing.stream()
+                .filter(image.deletedTopics()::contains)
+                .map(ByteStrings::of)
+                .forEach(response::addDeletedTopicIds);
         Set<Integer> voters = metadata.voters();
         for (RegisteredNode node : image.nodes().values()) {
             response.addNodes(node(node.nodeId(), node.clientAddress())

@@ -53,6 +53,12 @@ public interface Copies {
     /** Lists all topics, ordered by name. Includes every topic whose creation was acknowledged before this call. */
     CompletableFuture<List<Topic>> topics();
 
+    /**
+     * Returns those of these topic ids that the cluster remembers having deleted. A topic can also be missing for another reason, such as a
+     * rollback. A cluster remembers its last 16,384 deletions, and nodes of 0.10.0 report none.
+     */
+    CompletableFuture<Set<UUID>> deletedAmong(Set<UUID> topicIds);
+
     /** The log start offset of the partition. */
     CompletableFuture<Long> firstOffset(PartitionId partition);
 

@@ -1,5 +1,6 @@
 package io.raftlog.tools.backup;
 
+import io.raftlog.client.admin.Copies;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Partition;
@@ -15,27 +16,33 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes old backups, each only if a kept one succeeds it. A <i>successor</i> has its records, except those that the cluster has deleted, and
  * all files that the two do not share were read back. So if the old backup could be restored, then its successor can.
  *
+ * <p>A topic counts as deleted only if the cluster says so, because a rollback or a recovery also makes topics disappear.
+ *
  * <p>The oldest kept backup is tried first. It shares most, so the cost follows what was written between two backups.
  */
 public final class Pruning {
     private final StoredBackup newest;
+    private final Set<UUID> deletedTopics;
     private final Consumer<String> log;
 
     /** The {@linkplain PartitionFiles#fileKey keys} of the files that were read back. */
     private final Set<Object> intact = ConcurrentHashMap.newKeySet();
 
-    private Pruning(StoredBackup newest, Consumer<String> log) {
+    private Pruning(StoredBackup newest, Set<UUID> deletedTopics, Consumer<String> log) {
         this.newest = newest;
+        this.deletedTopics = deletedTopics;
         this.log = log;
     }
 
@@ -44,19 +51,28 @@ public final class Pruning {
      * the new backup is needed as a successor and is damaged.
      *
      * @param keep the number of backups to keep, including the new one
+     * @param cluster the source of the new backup
      * @param log gets each backup that is deleted or spared
      */
-    public static void prune(BackupStore store, StoredBackup newest, int keep, Consumer<String> log) throws Exception {
+    public static void prune(BackupStore store, StoredBackup newest, int keep, Copies cluster, Consumer<String> log)
+            throws Exception {
         newest.requireFiles();
-        var pruning = new Pruning(newest, log);
-        List<StoredBackup> series = pruning.seriesIn(store);
+        List<StoredBackup> backups = store.list();
+        Set<UUID> missing = backups.stream()
+                .flatMap(backup -> backup.manifest().topics().stream())
+                .map(Topic::id)
+                .collect(Collectors.toCollection(HashSet::new));
+        newest.manifest().topics().forEach(topic -> missing.remove(topic.id()));
+        var pruning =
+                new Pruning(newest, missing.isEmpty() ? Set.of() : Workers.await(cluster.deletedAmong(missing)), log);
+        List<StoredBackup> series = pruning.seriesIn(backups);
         List<StoredBackup> kept = new ArrayList<>(series.subList(0, Math.min(keep, series.size())));
         List<StoredBackup> obsolete = new ArrayList<>();
         for (StoredBackup old : series.subList(kept.size(), series.size())) {
             if (pruning.hasSuccessor(old, kept)) {
                 obsolete.add(old);
             } else {
-                pruning.spare(old, "no newer backup has all its records, as after a rollback or beside a clone");
+                pruning.spare(old, pruning.reasonToSpare(old));
             }
         }
         Storage storage = store.storage();
@@ -76,10 +92,10 @@ public final class Pruning {
      * Returns the new backup and the older ones that count with it, newest first. They have the same cluster and the same scope, so that a
      * backup of one topic, or one without users, displaces no complete one.
      */
-    private List<StoredBackup> seriesIn(BackupStore store) throws IOException {
+    private List<StoredBackup> seriesIn(List<StoredBackup> backups) {
         Manifest own = newest.manifest();
         List<StoredBackup> series = new ArrayList<>(List.of(newest));
-        for (StoredBackup backup : store.list()) {
+        for (StoredBackup backup : backups) {
             Manifest other = backup.manifest();
             if (!other.begun().isBefore(own.begun())
                     || !other.clusterId().equals(own.clusterId())
@@ -88,9 +104,7 @@ public final class Pruning {
                 continue;
             }
             // The replacement of a lost cluster often has its id, but never the ids of its topics.
-            if (other.topics().isEmpty()
-                    || other.topics().stream()
-                            .anyMatch(topic -> own.topic(topic.id()).isPresent())) {
+            if (other.topics().isEmpty() || !other.topics().stream().allMatch(this::hasVanished)) {
                 series.add(backup);
             } else {
                 spare(backup, "the cluster has none of its topics");
@@ -99,8 +113,25 @@ public final class Pruning {
         return series;
     }
 
+    /** Whether the cluster lacks a topic without evidence that it has deleted it. */
+    private boolean hasVanished(Topic topic) {
+        return newest.manifest().topic(topic.id()).isEmpty() && !deletedTopics.contains(topic.id());
+    }
+
+    private String reasonToSpare(StoredBackup old) {
+        List<String> vanished = old.manifest().topics().stream()
+                .filter(this::hasVanished)
+                .map(Topic::name)
+                .toList();
+        return vanished.isEmpty()
+                ? "no newer backup has all its records, as after a rollback or beside a clone"
+                : "the new backup lacks " + String.join(", ", vanished)
+                        + ", and the cluster reports no deletion, as after a rollback or with nodes of 0.10.0";
+    }
+
     private void spare(StoredBackup backup, String reason) {
-        log.accept("kept " + backup.location() + ", because " + reason + "; delete it yourself once it is not needed");
+        log.accept("kept " + backup.location() + ", because " + reason
+                + "; delete it yourself once it is not needed, by removing that folder or object");
     }
 
     /** @param kept newest first; those that turn out to be damaged are removed */
@@ -155,13 +186,14 @@ public final class Pruning {
         for (Topic topic : old.topics()) {
             Optional<Topic> current = newest.manifest().topic(topic.id());
             Optional<Topic> later = candidate.topic(topic.id());
-            if (current.isEmpty() && later.isEmpty()) {
+            boolean deleted = deletedTopics.contains(topic.id());
+            if (deleted && later.isEmpty()) {
                 continue;
             }
             for (Partition earlier : topic.partitions()) {
                 long needed = current.flatMap(it -> it.partition(earlier.partition()))
                         .map(it -> Math.max(it.first(), earlier.first()))
-                        .orElse(Long.MAX_VALUE);
+                        .orElse(deleted ? Long.MAX_VALUE : earlier.first());
                 if (later.flatMap(it -> it.partition(earlier.partition()))
                         .filter(it -> it.first() <= needed && it.end() >= earlier.end())
                         .isEmpty()) {

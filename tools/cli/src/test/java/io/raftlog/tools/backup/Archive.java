@@ -31,6 +31,7 @@ final class Archive implements Backup.Listener {
     private final Kind kind;
     private final Path folder;
     private int bytesRead;
+    private ModelCluster source = new ModelCluster();
 
     Archive(Kind kind, Path folder) {
         this.kind = kind;
@@ -48,6 +49,7 @@ final class Archive implements Backup.Listener {
     StoredBackup backUp(ModelCluster cluster) throws Exception {
         bucket.now = bucket.now.plusSeconds(1);
         bytesRead = 0;
+        source = cluster;
         return Backup.of(cluster.client(), open(), Set.of(), false, this, () -> bucket.now);
     }
 
@@ -57,7 +59,7 @@ final class Archive implements Backup.Listener {
     }
 
     void prune(int keep) throws Exception {
-        Pruning.prune(open(), open().find(), keep, log::add);
+        Pruning.prune(open(), open().find(), keep, source.copies(), log::add);
     }
 
     List<String> locations() throws IOException {

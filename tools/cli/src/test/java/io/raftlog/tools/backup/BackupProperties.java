@@ -59,7 +59,7 @@ class BackupProperties {
 
         void run() throws Exception {
             for (int step = 0; step < STEPS; step++) {
-                switch (random.nextInt(24)) {
+                switch (random.nextInt(26)) {
                     case 0, 1, 2, 3, 4 -> cluster.write(1 + random.nextInt(6));
                     case 5, 6, 7 -> cluster.writeInTransaction(random.nextInt(2));
                     case 8 -> cluster.endTransactions(_ -> random.nextBoolean());
@@ -73,6 +73,13 @@ class BackupProperties {
                     }
                     case 16 -> cluster.leaderEpoch++;
                     case 17 -> changeTopic();
+                    case 18, 19 -> {
+                        if (cluster.emptyTopics.isEmpty()) {
+                            cluster.createEmptyTopic();
+                        } else {
+                            cluster.deleteEmptyTopic();
+                        }
+                    }
                     default -> backUp();
                 }
             }
@@ -97,7 +104,7 @@ class BackupProperties {
                 StoredBackup backup = archive.backUp(cluster);
                 moments.put(backup.location(), cluster.snapshot());
                 assertThat(archive.locations()).contains(backup.location());
-                Pruning.prune(archive.open(), backup, 1 + random.nextInt(3), _ -> {});
+                Pruning.prune(archive.open(), backup, 1 + random.nextInt(3), cluster.copies(), _ -> {});
             } catch (CommandFailure failure) {
                 assertThat(failure).hasMessageMatching("(?s)no backup was made, .* does not have .*|.* is damaged: .*");
             }
@@ -121,8 +128,14 @@ class BackupProperties {
             return Objects.requireNonNull(moments.get(backup.location()), "a failed backup is listed");
         }
 
-        /** Whether a later state has all records of an earlier one that neither compaction nor the current log start has deleted. */
+        /** Whether a later state has all topics and records of an earlier one that neither a deletion, compaction nor the current log start has deleted. */
         private boolean succeeds(ModelCluster later, ModelCluster earlier) {
+            return earlier.emptyTopics.stream()
+                            .allMatch(id -> later.emptyTopics.contains(id) || cluster.deletedTopics.contains(id))
+                    && (cluster.deletedTopics.contains(earlier.topicId) || hasRecords(later, earlier));
+        }
+
+        private boolean hasRecords(ModelCluster later, ModelCluster earlier) {
             NavigableMap<Long, ByteBuffer> kept = later.readable();
             long needed = cluster.topicId.equals(earlier.topicId) ? cluster.start : 0;
             return later.topicId.equals(earlier.topicId)

@@ -104,7 +104,7 @@ class BucketStorageProperties {
             boolean step() throws Exception {
                 if (complete != null) {
                     try {
-                        Pruning.prune(bucket, complete, 1, line -> {});
+                        Pruning.prune(bucket, complete, 1, new ModelCluster().copies(), line -> {});
                     } catch (CommandFailure lacksFiles) {
                         assertThat(objects)
                                 .as("a newer backup has displaced this one")

@@ -34,8 +34,10 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** A cluster with one partition, as a backup sees it. Each batch has one record, with a value of its own, and each read returns one batch. */
+/** A cluster with one partition and any number of empty topics, as a backup sees it. Each batch has one record, with a value of its own, and each read returns one batch. */
 final class ModelCluster {
     static final int BATCH_BYTES = batch(0, 0, 0, -1).sizeInBytes();
 
@@ -48,6 +50,9 @@ final class ModelCluster {
     private final Map<Long, List<Long>> open = new HashMap<>();
 
     private final Set<Long> compactedOffsets = new HashSet<>();
+
+    final List<UUID> emptyTopics = new ArrayList<>();
+    final Set<UUID> deletedTopics = new HashSet<>();
 
     UUID topicId = PartitionId.toTopicId(UUID.randomUUID());
     boolean compacted;
@@ -113,7 +118,21 @@ final class ModelCluster {
     }
 
     void recreateTopic() {
-        returnTo(new ModelCluster());
+        var next = new ModelCluster();
+        next.emptyTopics.addAll(emptyTopics);
+        next.deletedTopics.addAll(deletedTopics);
+        next.deletedTopics.add(topicId);
+        returnTo(next);
+    }
+
+    ModelCluster createEmptyTopic() {
+        emptyTopics.add(PartitionId.toTopicId(UUID.randomUUID()));
+        return this;
+    }
+
+    ModelCluster deleteEmptyTopic() {
+        deletedTopics.add(emptyTopics.removeFirst());
+        return this;
     }
 
     /** A snapshot of the volumes, which can also be started as a clone. */
@@ -131,6 +150,10 @@ final class ModelCluster {
         compactedOffsets.addAll(snapshot.compactedOffsets);
         open.clear();
         snapshot.open.forEach((producerId, offsets) -> open.put(producerId, new ArrayList<>(offsets)));
+        emptyTopics.clear();
+        emptyTopics.addAll(snapshot.emptyTopics);
+        deletedTopics.clear();
+        deletedTopics.addAll(snapshot.deletedTopics);
         topicId = snapshot.topicId;
         compacted = snapshot.compacted;
         start = snapshot.start;
@@ -146,23 +169,38 @@ final class ModelCluster {
         return all;
     }
 
-    RaftlogClient client() {
-        Copies copies = proxy(Copies.class, (_, method, arguments) -> switch (method.getName()) {
-            case "topics" -> completedFuture(List.of(topic()));
+    Copies copies() {
+        return proxy(Copies.class, (_, method, arguments) -> switch (method.getName()) {
+            case "topics" ->
+                completedFuture(Stream.concat(
+                                Stream.of(topic("orders", topicId)),
+                                emptyTopics.stream().map(id -> topic("quiet-" + id, id)))
+                        .toList());
+            case "deletedAmong" ->
+                completedFuture(deletedTopics.stream()
+                        .filter(((Set<?>) arguments[0])::contains)
+                        .collect(Collectors.toSet()));
             case "groupConfigs" -> completedFuture(Map.of());
             case "awaitMarkers" -> completedFuture(0L);
-            case "firstOffset" -> completedFuture(start);
-            case "endOffset" -> completedFuture(end);
+            case "firstOffset" -> completedFuture(isEmpty(arguments[0]) ? 0 : start);
+            case "endOffset" -> completedFuture(isEmpty(arguments[0]) ? 0 : end);
             case "end" -> {
-                var moment = new Copies.End(end, Map.of());
+                var moment = new Copies.End(isEmpty(arguments[0]) ? 0 : end, Map.of());
                 afterMoment.run();
                 yield completedFuture(moment);
             }
             case "read" -> read((Long) arguments[1]);
             default -> throw new UnsupportedOperationException(method.getName());
         });
+    }
+
+    private boolean isEmpty(Object partition) {
+        return emptyTopics.contains(((PartitionId) partition).topicId());
+    }
+
+    RaftlogClient client() {
         Admin admin = proxy(Admin.class, (_, method, _) -> switch (method.getName()) {
-            case "copies" -> copies;
+            case "copies" -> copies();
             case "security" -> proxy(method.getReturnType(), (_, _, _) -> completedFuture(null));
             case "listGroups" -> completedFuture(List.of());
             case "compaction" ->
@@ -178,10 +216,10 @@ final class ModelCluster {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
-    private Topic topic() {
+    private Topic topic(String name, UUID id) {
         return new Topic(
-                "orders",
-                topicId,
+                name,
+                id,
                 1,
                 List.of(new Topic.Partition(0, OptionalInt.of(1), leaderEpoch, List.of(1))),
                 Map.of(),

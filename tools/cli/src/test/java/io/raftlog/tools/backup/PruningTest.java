@@ -122,6 +122,30 @@ class PruningTest {
     }
 
     @Test
+    void aTopicThatARollbackHasRemovedKeepsItsBackup() throws Exception {
+        ModelCluster snapshot = cluster.write(2).snapshot();
+        StoredBackup only = archive.backUp(cluster.createEmptyTopic());
+        archive.backUp(snapshot);
+
+        archive.prune(1);
+
+        assertThat(archive.locations()).contains(only.location());
+        assertThat(archive.log).singleElement().asString().contains("lacks quiet-", "delete it yourself");
+    }
+
+    @Test
+    void deletedTopicsKeepNoBackup() throws Exception {
+        archive.backUp(cluster.write(2).createEmptyTopic());
+        archive.backUp(cluster.deleteEmptyTopic());
+        cluster.recreateTopic();
+        StoredBackup newest = archive.backUp(cluster);
+
+        archive.prune(1);
+
+        assertThat(archive.locations()).containsExactly(newest.location());
+    }
+
+    @Test
     void aReplacementOfTheClusterWithItsIdDisplacesNoBackupOfTheLostOne() throws Exception {
         StoredBackup lost = archive.backUp(cluster);
         archive.backUp(new ModelCluster());

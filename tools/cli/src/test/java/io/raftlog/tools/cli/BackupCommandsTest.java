@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -440,6 +441,25 @@ class BackupCommandsTest {
                 assertThat(command.stderr()).doesNotContain("another history");
                 assertThat(files(topic, "backup.json")).hasSize(1);
             }
+        }
+    }
+
+    @Test
+    void keepFreesTheBackupOfADeletedTopicAndNoOtherTopicCountsAsDeleted() throws IOException {
+        run("topic", "create", "again", "-p", "1");
+        run("backup", "--to", "again", "-t", "again");
+        Path deleted = files("again", "backup.json").getFirst();
+        run("topic", "delete", "again", "--yes");
+        run("topic", "create", "again", "-p", "1");
+
+        run("backup", "--to", "again", "-t", "again", "--keep", "1");
+
+        assertThat(deleted).doesNotExist();
+        try (RaftlogClient client = RaftlogClient.connect(cluster.bootstrapServers())) {
+            Copies copies = client.admin().copies();
+            UUID live = copies.topics().join().getFirst().id();
+            assertThat(copies.deletedAmong(Set.of(live, UUID.randomUUID())).join())
+                    .isEmpty();
         }
     }
 

@@ -82,6 +82,16 @@ final class RoutedCopies implements Copies {
     }
 
     @Override
+    public CompletableFuture<Set<UUID>> deletedAmong(Set<UUID> topicIds) {
+        Map<ByteString, UUID> ids = topicIds.stream().collect(Collectors.toMap(ByteStrings::of, id -> id));
+        var request = GetMetadataRequest.newBuilder().setUpToDate(true).addAllMissingTopicIds(ids.keySet());
+        return forApplications(router.change(ClusterGrpc.getGetMetadataMethod(), request.build())
+                .thenApply(response -> response.getDeletedTopicIdsList().stream()
+                        .map(ids::get)
+                        .collect(Collectors.toUnmodifiableSet())));
+    }
+
+    @Override
     public CompletableFuture<Long> firstOffset(PartitionId partition) {
         return forApplications(
                 router.offset(partition, new OffsetQuery.Earliest()).thenApply(ListedOffset::getOffset));

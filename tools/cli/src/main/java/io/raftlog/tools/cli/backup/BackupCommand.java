@@ -114,7 +114,7 @@ public final class BackupCommand extends Subcommand {
                 print("backed up", backup);
                 Backup.requireNoShortfall(backup);
                 if (keep != null) {
-                    Pruning.prune(store, backup, keep, this::say);
+                    Pruning.prune(store, backup, keep, admin().copies(), this::say);
                 }
             }
         } else if (action.verify != null) {
