@@ -36,7 +36,8 @@ public final class RemoteHistory {
      */
     public record Swept(List<String> foreign, boolean isComplete) {}
 
-    private record Content(TieredTopic topic, long startOffset, RemoteSegments listed, long committedEnd) {}
+    private record Content(
+            TieredTopic topic, long startOffset, RemoteSegments listed, long committedEnd, boolean seesForeign) {}
 
     private record Verified(String key, Content content) {}
 
@@ -130,9 +131,9 @@ public final class RemoteHistory {
      * that it is not the other history in the bucket.
      */
     public boolean writeManifest(TieredTopic topic, Log log) throws IOException {
-        return (log.remote().hasUploaded() || !foreign.isEmpty())
+        return (log.remote().hasUploaded() || !foreign.isEmpty() || !written.isEmpty())
                 && write(new Content(
-                        topic, log.startOffset(), log.remote(), log.remote().endOffset()));
+                        topic, log.startOffset(), log.remote(), log.remote().endOffset(), !foreign.isEmpty()));
     }
 
     /** Writes a manifest with an upload that is about to be proposed. So a manifest has every segment that any replica may delete. */
@@ -141,7 +142,8 @@ public final class RemoteHistory {
                 topic,
                 log.startOffset(),
                 log.remote().plus(pending, log.startOffset()),
-                log.remote().endOffset()));
+                log.remote().endOffset(),
+                !foreign.isEmpty()));
     }
 
     private boolean write(Content content) throws IOException {
@@ -244,6 +246,10 @@ public final class RemoteHistory {
                 kept.add(object.key());
             }
         }
+        // A recovery may have continued inside an object. That is not owned, but consumers need it.
+        log.remote().segments().stream()
+                .filter(segment -> segment.endOffset() < segment.objectEndOffset())
+                .forEach(segment -> kept.removeAll(objects.keysOf(segment)));
         for (String key : expired.subList(0, Math.min(expired.size(), MAX_DELETIONS))) {
             objects.delete(key);
         }
@@ -262,7 +268,7 @@ public final class RemoteHistory {
      */
     public static Optional<RemoteChange.Restored> restoreStart(RemoteLog objects, long lostStart, int firstEpoch)
             throws IOException {
-        List<StoredManifest> fitting = intactManifests(objects).stream()
+        List<StoredManifest> fitting = intactManifests(objects, objects.manifests()).stream()
                 .filter(manifest -> manifest.precedes(lostStart, firstEpoch))
                 .toList();
         return newest(fitting).stream()
@@ -274,21 +280,32 @@ public final class RemoteHistory {
     public static boolean hasReceived(RemoteLog objects, RemoteLog.Listing listing, RemoteSegment segment)
             throws IOException {
         return objects.keysOf(segment).stream().anyMatch(listing.segments()::containsKey)
-                || intactManifests(objects).stream()
+                || intactManifests(objects, objects.manifests()).stream()
                         .anyMatch(manifest -> manifest.listed().ownedEnds().getOrDefault(segment.generation(), 0L)
                                 >= segment.objectEndOffset());
     }
 
-    /** Whether the bucket has more than one history of a partition. Nobody can then tell which belongs to a topic that was deleted. */
+    /**
+     * Whether the bucket may have more than one history of a partition. Nobody can then tell which belongs to a topic that was deleted. A
+     * superseded manifest that has seen a foreign one counts too, because a leader takes that of an idle clone for its predecessor.
+     */
     public static boolean hasForked(RemoteLog objects) throws IOException {
-        return newest(intactManifests(objects)).stream()
-                        .filter(manifest -> !manifest.content().hasLineage() || !manifest.isPending())
-                        .map(manifest -> manifest.listed().segments().reversed().stream()
-                                .findFirst()
-                                .map(RemoteSegment::name))
-                        .distinct()
-                        .count()
-                > 1;
+        List<RemoteLog.ManifestObject> listed = objects.manifests();
+        List<StoredManifest> intact = intactManifests(objects, listed);
+        Set<String> known = new HashSet<>();
+        for (StoredManifest manifest : intact) {
+            known.add(manifest.key());
+            known.addAll(manifest.predecessors());
+        }
+        return listed.stream().anyMatch(manifest -> !known.contains(manifest.key()))
+                || intact.stream().anyMatch(StoredManifest::seesForeign)
+                || newest(intact).stream()
+                                .map(manifest -> manifest.listed().segments().reversed().stream()
+                                        .findFirst()
+                                        .map(RemoteSegment::name))
+                                .distinct()
+                                .count()
+                        > 1;
     }
 
     private static List<StoredManifest> newest(List<StoredManifest> manifests) {
@@ -297,9 +314,10 @@ public final class RemoteHistory {
                 .toList();
     }
 
-    private static List<StoredManifest> intactManifests(RemoteLog objects) throws IOException {
+    private static List<StoredManifest> intactManifests(RemoteLog objects, List<RemoteLog.ManifestObject> listed)
+            throws IOException {
         List<StoredManifest> intact = new ArrayList<>();
-        for (RemoteLog.ManifestObject object : objects.manifests()) {
+        for (RemoteLog.ManifestObject object : listed) {
             try {
                 intact.add(new StoredManifest(object.key(), objects.read(object)));
             } catch (DamagedObjectException _) {

@@ -1,5 +1,6 @@
 package io.raftlog.log.remote;
 
+import com.google.common.collect.Maps;
 import io.raftlog.partition.v1.RemoteChange;
 import io.raftlog.partition.v1.StoredRemoteSegments;
 import java.util.ArrayList;
@@ -80,11 +81,12 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
         return within(offset, offset + 1).stream().findFirst();
     }
 
-    /** Whether the list has a segment's objects, perhaps cut at another offset. */
-    boolean contains(RemoteSegment segment) {
-        return segmentOf(segment.baseOffset())
-                .filter(listed -> listed.name().equals(segment.name()))
-                .isPresent();
+    /** Whether the list has a segment's objects, and has had all of its records. A cut may have removed some since. */
+    boolean hasListed(RemoteSegment segment) {
+        return segment.endOffset() <= ownedEnds.getOrDefault(segment.generation(), 0L)
+                && segmentOf(segment.baseOffset())
+                        .filter(listed -> listed.name().equals(segment.name()))
+                        .isPresent();
     }
 
     /** The number of segments that match a test, which must hold for a prefix of them. */
@@ -109,7 +111,7 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
         if (isCompletedBy(added)) {
             List<RemoteSegment> all = new ArrayList<>(segments);
             all.add(all.removeLast().whole());
-            return new RemoteSegments(all, ownedEnds, startLost);
+            return new RemoteSegments(all, owning(added, all.getLast()), startLost);
         }
         boolean replacesFirst = !segments.isEmpty()
                 && added.baseOffset() > segments.get(0).baseOffset()
@@ -120,15 +122,27 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
         if (!replacesFirst && !continues) {
             return this;
         }
-        Map<Integer, Long> owned = new HashMap<>(ownedEnds);
-        owned.merge(added.generation(), added.objectEndOffset(), Math::max);
         List<RemoteSegment> all = new ArrayList<>(segments);
         if (replacesFirst) {
             all.set(0, added);
         } else if (added.endOffset() > logStartOffset) {
             all.add(added);
         }
-        return new RemoteSegments(all, owned, startLost);
+        return new RemoteSegments(all, owning(added), startLost);
+    }
+
+    private Map<Integer, Long> owning(RemoteSegment... uploads) {
+        Map<Integer, Long> owned = new HashMap<>(ownedEnds);
+        for (RemoteSegment upload : uploads) {
+            owned.merge(upload.generation(), upload.objectEndOffset(), Math::max);
+        }
+        return owned;
+    }
+
+    private Map<Integer, Long> ownedWith(RemoteSegments other) {
+        Map<Integer, Long> owned = new HashMap<>(ownedEnds);
+        other.ownedEnds.forEach((generation, offset) -> owned.merge(generation, offset, Math::max));
+        return owned;
     }
 
     /** Whether an upload is the last segment, or the one that this has replaced on the leader. */
@@ -138,14 +152,17 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
                 && added.endOffset() == segments.getLast().objectEndOffset();
     }
 
-    /** The next segments that a follower lacks, for {@link #withEarly}. They are cut at the end of its records. */
+    /**
+     * The next segments that a follower lacks, for {@link #withEarly}. They and the owned ends are cut at the end of its records, because a
+     * recovery may continue with that follower, and give up the later ones.
+     */
     public RemoteSegments uploadsFor(long remoteEndOffset, long nextOffset) {
         return new RemoteSegments(
                 within(remoteEndOffset, nextOffset).stream()
                         .limit(MAX_RESTORED_SEGMENTS)
                         .map(segment -> segment.below(nextOffset))
                         .toList(),
-                ownedEnds,
+                Maps.transformValues(ownedEnds, end -> Math.min(end, nextOffset)),
                 false);
     }
 
@@ -161,7 +178,7 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
             all.clear();
         }
         all.addAll(uploads.segments);
-        return new RemoteSegments(all, uploads.ownedEnds, false);
+        return new RemoteSegments(all, ownedWith(uploads), false);
     }
 
     /** The list after the log start has advanced. That deletes any older records too, so the start is no longer lost. */
@@ -206,9 +223,7 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
         if (!startLost || (!older.segments.isEmpty() && older.endOffset() != logStartOffset)) {
             return Optional.empty();
         }
-        Map<Integer, Long> owned = new HashMap<>(ownedEnds);
-        older.ownedEnds.forEach((generation, offset) -> owned.merge(generation, offset, Math::max));
         return Optional.of(new RemoteSegments(
-                Stream.concat(older.segments.stream(), segments.stream()).toList(), owned, older.startLost));
+                Stream.concat(older.segments.stream(), segments.stream()).toList(), ownedWith(older), older.startLost));
     }
 }

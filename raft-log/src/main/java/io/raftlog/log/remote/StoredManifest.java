@@ -32,6 +32,11 @@ record StoredManifest(String key, RemoteManifest content, RemoteSegments listed)
         return content.getLineage().getForeignList().contains(other.key);
     }
 
+    /** Whether this manifest's writer has found any manifest of another history. */
+    boolean seesForeign() {
+        return content.getLineage().getForeignCount() > 0;
+    }
+
     /** Whether the last segment may never have entered the partition's list, because the leader failed before its Raft entry. */
     boolean isPending() {
         return !listed.segments().isEmpty()
@@ -66,7 +71,7 @@ record StoredManifest(String key, RemoteManifest content, RemoteSegments listed)
                                 .isPresent());
         return (mayBeOutdated && endsAlike)
                 || (listed.endOffset() <= log.endOffset()
-                        && last.map(log.remote()::contains).orElse(true));
+                        && last.map(log.remote()::hasListed).orElse(true));
     }
 
     /** Whether a log lists other objects for the end of a segment. Two that both reach back to the log start may replace each other. */

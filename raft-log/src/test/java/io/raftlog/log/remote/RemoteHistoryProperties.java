@@ -103,6 +103,79 @@ class RemoteHistoryProperties {
         original.requireRestorable();
     }
 
+    @Property(tries = 100)
+    void aTopicThatACloneDeletesHasForkedHoweverItsOriginalHasStopped(@ForAll long seed) throws IOException {
+        random = new Random(seed);
+        var original = new Cluster().act(random.nextInt(10));
+        original.upload(true);
+        var clone = new Cluster(original);
+        clone.elect();
+        if (random.nextBoolean()) {
+            clone.writeManifest();
+            original.elect();
+        }
+        original.upload(true);
+        original.act(random.nextInt(5)).upload(true);
+        if (random.nextBoolean()) {
+            original.writeManifest();
+            if (random.nextBoolean()) {
+                store.put(original.manifestKey, ByteSource.wrap(new byte[9]));
+            }
+        }
+
+        clone.history.classify(objects.manifests(), clone.log());
+        clone.writeManifest();
+
+        assertThat(RemoteHistory.hasForked(objects)).as("the fork").isTrue();
+        original.elect();
+        original.writeManifest();
+        assertThat(RemoteHistory.hasForked(objects))
+                .as("the fork after another election")
+                .isTrue();
+    }
+
+    @Example
+    void aForkEndsWhenTheOtherManifestIsDeleted() throws IOException {
+        var cluster = new Cluster();
+        String other = objects.newManifestKey(9, 0);
+        store.put(other, ByteSource.wrap(new byte[9]));
+        assertThat(RemoteHistory.hasForked(objects)).as("a damaged manifest").isTrue();
+        cluster.sweepForDays();
+
+        store.delete(other);
+        cluster.sweepForDays();
+
+        assertThat(RemoteHistory.hasForked(objects)).isFalse();
+    }
+
+    @Property(tries = 100)
+    void aRecoveryFromAFollowerWithEarlyUploadsKeepsWhatItHasGivenUp(@ForAll long seed) throws IOException {
+        random = new Random(seed);
+        var lost = new Cluster();
+        lost.upload(true);
+        var follower = new Cluster(lost);
+        lost.end++;
+        for (int uploads = 1 + random.nextInt(3); uploads > 0; uploads--) {
+            lost.upload(true);
+        }
+        lost.sweep();
+        follower.end = random.nextLong(follower.end + 1, lost.end);
+        follower.remote = follower.remote.withEarly(lost.remote.uploadsFor(follower.remote.endOffset(), follower.end));
+        List<String> needed = lost.neededKeys();
+        store.beforeDelete =
+                key -> assertThat(key).as("what the survivor deletes").isNotIn(needed);
+
+        follower.generation++;
+        follower.elect();
+        assertThat(follower.sweep())
+                .as("what is reported as unlisted")
+                .doesNotContainAnyElementsOf(follower.neededKeys());
+        follower.end += random.nextInt(10);
+        follower.act(10);
+
+        assertThat(follower.sweepForDays()).contains(lost.manifestKey);
+    }
+
     @Example
     void theOldManifestStaysIfTheStoreDropsTheNewOne() throws IOException {
         var cluster = new Cluster();
@@ -173,6 +246,7 @@ class RemoteHistoryProperties {
     private final class Cluster {
         final UUID claimant;
         long term;
+        int generation;
         long start;
         long end;
         RemoteSegments remote = RemoteSegments.NONE;
@@ -223,12 +297,12 @@ class RemoteHistoryProperties {
         }
 
         void elect() throws IOException {
-            history = new RemoteHistory(objects, ++term, 0);
+            history = new RemoteHistory(objects, ++term, generation);
             history.classify(objects.manifests(), log());
         }
 
         RemoteSegment segment(long from, long to) {
-            return new RemoteSegment(from, to, to, 1, 1, 0, 0, 0, random.nextLong());
+            return new RemoteSegment(from, to, to, 1, 1, 0, 0, generation, random.nextLong());
         }
 
         /** @param commits false if the leader fails before its Raft entry */

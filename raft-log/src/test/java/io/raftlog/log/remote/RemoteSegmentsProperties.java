@@ -37,6 +37,9 @@ class RemoteSegmentsProperties {
                         follower.start(), follower.end(), follower.remote().withEarly(uploads));
             }
             assertThat(follower.remote().endOffset()).isLessThanOrEqualTo(follower.end());
+            assertThat(follower.remote().ownedEnds().getOrDefault(0, 0L))
+                    .as("the end of what it may delete after a recovery")
+                    .isLessThanOrEqualTo(follower.end());
         }
 
         while (applied < entries.size()) {
