@@ -607,6 +607,25 @@ class TieredClusterTest {
         assertThat(segments(1).first()).isZero();
     }
 
+    @LongRunning("waits until a node reports its bucket")
+    @Test
+    void aNodeWithAnotherBucketUploadsNoPartitionThatItHasAlone() throws Exception {
+        start(3, TIERED);
+        produce();
+        leaveTheDisks();
+        PartitionId alone = TestClient.partition(nodes.create("alone", 1, 1, TIERED), 0);
+        nodes.move("alone", 0, List.of(1));
+        Path wrong = Files.createDirectory(folder.resolve("wrong"));
+        nodes.stop(1);
+        nodes.launch(1, Map.of("remote.url", "file://" + wrong)).ready().get();
+
+        nodes.append(alone, "first");
+        nodes.append(alone, "second");
+        awaitNotice(1, "the other nodes do not use");
+
+        assertThat(wrong.resolve("topics")).doesNotExist();
+    }
+
     @Test
     void aRetryThatCannotBeDownloadedHoldsUpNoOtherJob() throws Exception {
         start(1, Map.of("remote.storage.enable", "true", "segment.ms", "1"));

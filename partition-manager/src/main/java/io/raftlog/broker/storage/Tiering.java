@@ -160,7 +160,8 @@ final class Tiering implements AutoCloseable {
                                 Trouble.continued(before, "the other nodes do not use " + url, nanoTime.getAsLong()));
             }
         });
-        trustsBucket = shared.stream().noneMatch(task -> task.progress().doubtsBucket());
+        // An unshared replica counts too: the other nodes' claims are what a wrong bucket lacks first.
+        trustsBucket = tasks.values().stream().noneMatch(task -> task.progress().doubtsBucket());
         shared.stream().filter(TieringTask::tryAcquire).forEach(this::submit);
     }
 
