@@ -35,11 +35,12 @@ class DigestMarkerTest {
 
     @Test
     void everyFieldOfTheSnapshotIsInOnePart() {
+        Snapshot.Builder all = snapshot.toBuilder().setFoundingId(ByteString.copyFrom(new byte[16]));
         for (FieldDescriptor field : Snapshot.getDescriptor().getFields()) {
-            Snapshot.Builder altered = snapshot.toBuilder().clearField(field);
+            Snapshot.Builder altered = all.clone().clearField(field);
             altered.setLevel(field.getName().equals("level") ? 2 : 1);
 
-            assertThat(differences(altered))
+            assertThat(DigestMarker.differences(digestOf(all), digestOf(altered)))
                     .as(field.getName())
                     .hasSize(Set.of("term", "index").contains(field.getName()) ? 0 : 1);
         }
