@@ -142,6 +142,7 @@ final class BackgroundTasks implements AutoCloseable {
                 introductions,
                 config.timing().election(),
                 System::nanoTime);
+        node.notices().addFirst(firstStart::notices);
         node.resources().add(introductions.serve(firstStart::mayFound));
         MetadataReplica replica = metadataReplica(config, storage, consensus, firstStart);
         MetadataRole role = node.resources()

@@ -104,6 +104,7 @@ class FoundedOnceTest {
             // In this time another empty node, which began later, founds its cluster.
             new TestCluster(folder.resolve("control"), 1).start().close();
             assertThat(replacement.ready()).isNotDone();
+            assertThat(nodes.metadata(1).getError().getMessage()).contains("cluster.state is existing");
             assertThat(nodes.files(1).root().resolve("founding")).doesNotExist();
             assertRejoined(nodes, id);
         }

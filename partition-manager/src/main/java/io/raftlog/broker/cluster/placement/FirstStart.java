@@ -2,8 +2,11 @@ package io.raftlog.broker.cluster.placement;
 
 import io.raftlog.broker.cluster.placement.MetadataReplica.State;
 import io.raftlog.broker.config.ClusterState;
+import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.Founding;
 import io.raftlog.metadata.FoundingId;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Severity;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteGroupState;
 import java.io.IOException;
@@ -48,6 +51,7 @@ public final class FirstStart {
     private final LongSupplier nanoTime;
     private OptionalLong listeningSince = OptionalLong.empty();
     private String lastLogged = "";
+    private volatile boolean awaitsCall;
 
     /** @param listenFor how long the nodes of an existing cluster may take to call this one */
     public FirstStart(
@@ -95,12 +99,14 @@ public final class FirstStart {
         if (founding.knowsClusterWithoutId()) {
             return join();
         }
-        if (silent.isPresent()) {
-            return await("first start: waiting for node " + silent.get().nodeId() + " at "
-                    + silent.get().address() + " to start, and to open its metadata if it has any");
-        }
         if (!mayFound()) {
-            return await("cluster.state is existing: waiting for a node of the cluster to call this one");
+            awaitsCall = true;
+            return State.WAITING;
+        }
+        if (silent.isPresent()) {
+            log("first start: waiting for node " + silent.get().nodeId() + " at "
+                    + silent.get().address() + " to start, and to open its metadata if it has any");
+            return State.WAITING;
         }
         if (founding.id().isEmpty()
                 && configured == ClusterState.AUTO
@@ -116,14 +122,23 @@ public final class FirstStart {
         return founding.id().isPresent() || (configured != ClusterState.EXISTING && !founding.knowsClusterWithoutId());
     }
 
-    private State join() {
-        log("the cluster has been founded, and this node has no replica of its metadata; requesting to be added");
-        return State.OUTSIDE;
+    /** Has a notice while only {@code cluster.state} keeps this node from deciding. Thread-safe. */
+    public List<StatusNotice> notices() {
+        return awaitsCall && !mayFound()
+                ? List.of(new StatusNotice(
+                        ErrorCode.NOT_READY,
+                        "the data.dir of node " + nodeId
+                                + " is empty, and cluster.state is existing: it waits for a node of the cluster to reach it",
+                        "check that the volume is mounted, and start the other nodes; only for a new cluster, remove"
+                                + " cluster.state",
+                        Severity.PROBLEM))
+                : List.of();
     }
 
-    private State await(String reason) {
-        log(reason);
-        return State.WAITING;
+    private State join() {
+        awaitsCall = false;
+        log("the cluster has been founded, and this node has no replica of its metadata; requesting to be added");
+        return State.OUTSIDE;
     }
 
     private void log(String message) {
