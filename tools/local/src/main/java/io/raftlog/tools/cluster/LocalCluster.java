@@ -136,6 +136,9 @@ public final class LocalCluster implements AutoCloseable {
     private final ClusterDirectory directory;
     private volatile boolean ended;
 
+    /** Whether a thread of this process holds the lock to start nodes. A shutdown waits for it, however slow the machine is. */
+    private volatile boolean starting;
+
     private LocalCluster(ClusterDirectory directory) {
         this.directory = directory;
     }
@@ -469,6 +472,7 @@ public final class LocalCluster implements AutoCloseable {
         requireFreePorts(ids.stream().map(directory::member).toList());
         keys().ifPresent(keys -> keys.writeClientFiles(kafkaServers()));
         List<ClusterState.Member> started = new ArrayList<>();
+        starting = true;
         try {
             for (int id : ids) {
                 requireNotEnded();
@@ -484,6 +488,8 @@ public final class LocalCluster implements AutoCloseable {
         } catch (RuntimeException e) {
             stopNodes(started);
             throw e;
+        } finally {
+            starting = false;
         }
     }
 
@@ -594,7 +600,9 @@ public final class LocalCluster implements AutoCloseable {
             if (lock.isPresent()) {
                 return lock.get();
             }
-            if (System.nanoTime() - deadline > 0) {
+            if (starting) {
+                deadline = System.nanoTime() + LOCK_TIMEOUT.toNanos();
+            } else if (System.nanoTime() - deadline > 0) {
                 return directory.lock();
             }
             NodeSignals.sleep(POLL_INTERVAL_MS);
