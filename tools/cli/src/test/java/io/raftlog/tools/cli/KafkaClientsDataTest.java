@@ -38,6 +38,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Tests that commands, metrics, backups and the node's log handle any id, offset and timestamp that Kafka clients can
@@ -238,7 +240,10 @@ class KafkaClientsDataTest {
             Path manifest = files.filter(file -> file.endsWith("backup.json"))
                     .findFirst()
                     .orElseThrow();
-            Files.writeString(manifest, Files.readString(manifest).replaceFirst("\"offset\": ?1", "\"offset\": -5"));
+            // Only a manifest of 0.10.0, which has no checksum, can have a wrong offset.
+            var old = (ObjectNode) new ObjectMapper().readTree(manifest);
+            old.remove(List.of("checksum", "coverage"));
+            Files.writeString(manifest, old.toString().replaceFirst("\"offset\": ?1", "\"offset\": -5"));
         }
         TestStdio stdio = stdio("");
 

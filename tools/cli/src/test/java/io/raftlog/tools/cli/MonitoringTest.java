@@ -181,7 +181,11 @@ class MonitoringTest {
 
             assertThat(exit).isEqualTo(5);
             assertThat(response.statusCode()).isEqualTo(503);
-            assertThat(response.body()).isEqualTo(run.stdout()).contains("the disk of");
+            // Other processes change the free space between the two calls.
+            String free = "has [0-9.]+ MiB left";
+            assertThat(response.body().replaceAll(free, ""))
+                    .isEqualTo(run.stdout().replaceAll(free, ""))
+                    .contains("the disk of");
         });
     }
 
