@@ -81,12 +81,16 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
         return within(offset, offset + 1).stream().findFirst();
     }
 
+    /** Whether the list has a segment's objects, perhaps cut at another offset. */
+    boolean contains(RemoteSegment segment) {
+        return segmentOf(segment.baseOffset())
+                .filter(listed -> listed.name().equals(segment.name()))
+                .isPresent();
+    }
+
     /** Whether the list has a segment's objects, and has had all of its records. A cut may have removed some since. */
     boolean hasListed(RemoteSegment segment) {
-        return segment.endOffset() <= ownedEnds.getOrDefault(segment.generation(), 0L)
-                && segmentOf(segment.baseOffset())
-                        .filter(listed -> listed.name().equals(segment.name()))
-                        .isPresent();
+        return segment.endOffset() <= ownedEnds.getOrDefault(segment.generation(), 0L) && contains(segment);
     }
 
     /** The number of segments that match a test, which must hold for a prefix of them. */
