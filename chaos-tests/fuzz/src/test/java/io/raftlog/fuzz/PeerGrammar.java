@@ -16,7 +16,9 @@ import io.raftlog.metadata.v1.FeedRequest;
 import io.raftlog.metadata.v1.RecoveryOrder;
 import io.raftlog.metadata.v1.SurveyRequest;
 import io.raftlog.metadata.v1.VoterQuery;
+import io.raftlog.metadata.v1.VoterView;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.partition.v1.UploadsRequest;
 import io.raftlog.peer.v1.AnnounceEpoch;
 import io.raftlog.peer.v1.BacklogRequest;
 import io.raftlog.peer.v1.LeaderQuery;
@@ -108,6 +110,9 @@ final class PeerGrammar {
         templates.add(call("directory-epochs", AnnounceEpoch.getDescriptor()));
         templates.add(call("backlog", BacklogRequest.getDescriptor()));
         templates.add(call("hold-transactions", HoldTransactionsRequest.getDescriptor()));
+        templates.add(call("founder-directory", Empty.getDescriptor()));
+        templates.add(call("introduce", VoterView.getDescriptor()));
+        templates.add(call("uploads", UploadsRequest.getDescriptor()));
         return templates;
     }
 
