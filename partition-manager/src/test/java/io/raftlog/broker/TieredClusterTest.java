@@ -80,7 +80,7 @@ class TieredClusterTest {
             Map.of("remote.storage.enable", "true", "local.retention.ms", "0");
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
 
-    /** The single node of the tests that harm only their own topic. */
+    /** The single node of the tests that harm only their own topic. A foreign or damaged manifest would outlast the topic. */
     private static @Nullable TestCluster shared;
 
     @TempDir
@@ -481,7 +481,7 @@ class TieredClusterTest {
 
     @Test
     void anObjectThatIsLargerThanTheHeapIsOnlyDamaged() throws Exception {
-        share(TIERED);
+        start(1, TIERED);
         produce();
         leaveTheDisks();
         eventually().until(() -> uploadedEnd() == 2);
@@ -581,7 +581,7 @@ class TieredClusterTest {
 
     @Test
     void aManifestThatARollbackHasLeftIsReported() throws Exception {
-        share(TIERED);
+        start(1, TIERED);
         produce();
         leaveTheDisks();
 
