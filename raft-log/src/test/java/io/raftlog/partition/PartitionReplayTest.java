@@ -16,6 +16,8 @@ class PartitionReplayTest {
 
     private static final String EXCUSED = """
             PartitionCheckpoint.<init>  4  a damaged checkpoint
+            RemoteSegments.isCompletedBy 1  only level 3 lists a segment early
+            RemoteSegments.plus         1  only level 3 lists a segment early
             ProducerSequence.read       1  a damaged checkpoint
             ProducerTable$Cursor.next   4  a damaged checkpoint
             PartitionState.producers    1  only a leader has a speculative state

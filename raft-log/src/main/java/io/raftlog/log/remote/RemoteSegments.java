@@ -149,9 +149,10 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
         return owned;
     }
 
-    /** Whether an upload is the last segment, or the one that this has replaced on the leader. */
+    /** Whether the last segment was cut, and an upload is its whole, or the one that this has replaced on the leader. */
     private boolean isCompletedBy(RemoteSegment added) {
         return !segments.isEmpty()
+                && segments.getLast().endOffset() < segments.getLast().objectEndOffset()
                 && added.baseOffset() <= segments.getLast().baseOffset()
                 && added.endOffset() == segments.getLast().objectEndOffset();
     }
