@@ -16,8 +16,8 @@ class PartitionReplayTest {
 
     private static final String EXCUSED = """
             PartitionCheckpoint.<init>  4  a damaged checkpoint
-            RemoteSegments.isCompletedBy 1  only level 3 lists a segment early
-            RemoteSegments.plus         1  only level 3 lists a segment early
+            RemoteSegments.<init>       3  only level 3 sets endsEarly
+            RemoteSegments.plus         6  only level 3 sets endsEarly
             ProducerSequence.read       1  a damaged checkpoint
             ProducerTable$Cursor.next   4  a damaged checkpoint
             PartitionState.producers    1  only a leader has a speculative state

@@ -21,8 +21,10 @@ import java.util.stream.Stream;
  * @param ownedEnds by generation, the highest offset that this history has uploaded. An object that reaches further belongs to records that
  *     a recovery or a rollback has given up. It may be their last copy, so it is not deleted
  * @param startLost whether the log begins at its first local segment only because the checkpoint was lost. The bucket may have older records
+ * @param endsEarly whether the last segment is the beginning of an upload that was {@linkplain #withEarly listed early}. Never below level 3
  */
-public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ownedEnds, boolean startLost) {
+public record RemoteSegments(
+        List<RemoteSegment> segments, Map<Integer, Long> ownedEnds, boolean startLost, boolean endsEarly) {
     public static final RemoteSegments NONE = new RemoteSegments(List.of(), Map.of(), false);
     public static final RemoteSegments LOST = new RemoteSegments(List.of(), Map.of(), true);
 
@@ -32,6 +34,7 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
     public RemoteSegments {
         segments = List.copyOf(segments);
         ownedEnds = Map.copyOf(ownedEnds);
+        endsEarly = endsEarly && !segments.isEmpty();
         for (int i = 1; i < segments.size(); i++) {
             if (segments.get(i).baseOffset() != segments.get(i - 1).endOffset()) {
                 throw new IllegalArgumentException(segments.get(i) + " does not continue " + segments.get(i - 1));
@@ -39,15 +42,22 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
         }
     }
 
+    public RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ownedEnds, boolean startLost) {
+        this(segments, ownedEnds, startLost, false);
+    }
+
     public static RemoteSegments of(StoredRemoteSegments stored) {
         Map<Integer, Long> owned = new HashMap<>();
         stored.getOwnedEndsList().forEach(end -> owned.put(end.getGeneration(), end.getOffset()));
         return new RemoteSegments(
-                stored.getSegmentsList().stream().map(RemoteSegment::of).toList(), owned, stored.getStartLost());
+                stored.getSegmentsList().stream().map(RemoteSegment::of).toList(),
+                owned,
+                stored.getStartLost(),
+                stored.getEndsEarly());
     }
 
     public StoredRemoteSegments toProto() {
-        var stored = StoredRemoteSegments.newBuilder().setStartLost(startLost);
+        var stored = StoredRemoteSegments.newBuilder().setStartLost(startLost).setEndsEarly(endsEarly);
         segments.forEach(segment -> stored.addSegments(segment.toProto()));
         new TreeMap<>(ownedEnds)
                 .forEach((generation, offset) ->
@@ -112,7 +122,7 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
      * the log start offset on replaces that segment. One whose beginning was {@linkplain #withEarly listed early} completes that.
      */
     public RemoteSegments plus(RemoteSegment added, long logStartOffset) {
-        if (isCompletedBy(added)) {
+        if (endsEarly && isCompletedBy(added)) {
             List<RemoteSegment> all = new ArrayList<>(segments);
             all.add(all.removeLast().whole());
             return new RemoteSegments(all, owning(added, all.getLast()), startLost);
@@ -132,7 +142,8 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
         } else if (added.endOffset() > logStartOffset) {
             all.add(added);
         }
-        return new RemoteSegments(all, owning(added), startLost);
+        return new RemoteSegments(
+                all, owning(added), startLost, endsEarly && all.getLast().equals(segments.getLast()));
     }
 
     private Map<Integer, Long> owning(RemoteSegment... uploads) {
@@ -149,11 +160,9 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
         return owned;
     }
 
-    /** Whether the last segment was cut, and an upload is its whole, or the one that this has replaced on the leader. */
+    /** Whether an upload is the whole of the last segment, or the one that this has replaced on the leader. */
     private boolean isCompletedBy(RemoteSegment added) {
-        return !segments.isEmpty()
-                && segments.getLast().endOffset() < segments.getLast().objectEndOffset()
-                && added.baseOffset() <= segments.getLast().baseOffset()
+        return added.baseOffset() <= segments.getLast().baseOffset()
                 && added.endOffset() == segments.getLast().objectEndOffset();
     }
 
@@ -162,13 +171,14 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
      * recovery may continue with that follower, and give up the later ones.
      */
     public RemoteSegments uploadsFor(long remoteEndOffset, long nextOffset) {
+        List<RemoteSegment> next = within(remoteEndOffset, nextOffset).stream()
+                .limit(MAX_RESTORED_SEGMENTS)
+                .toList();
         return new RemoteSegments(
-                within(remoteEndOffset, nextOffset).stream()
-                        .limit(MAX_RESTORED_SEGMENTS)
-                        .map(segment -> segment.below(nextOffset))
-                        .toList(),
+                next.stream().map(segment -> segment.below(nextOffset)).toList(),
                 Maps.transformValues(ownedEnds, end -> Math.min(end, nextOffset)),
-                false);
+                false,
+                next.stream().anyMatch(segment -> segment.endOffset() > nextOffset));
     }
 
     /**
@@ -183,12 +193,12 @@ public record RemoteSegments(List<RemoteSegment> segments, Map<Integer, Long> ow
             all.clear();
         }
         all.addAll(uploads.segments);
-        return new RemoteSegments(all, ownedWith(uploads), false);
+        return new RemoteSegments(all, ownedWith(uploads), false, uploads.endsEarly);
     }
 
     /** The list after the log start has advanced. That deletes any older records too, so the start is no longer lost. */
     public RemoteSegments from(long logStartOffset) {
-        return new RemoteSegments(within(logStartOffset, Long.MAX_VALUE), ownedEnds, false);
+        return new RemoteSegments(within(logStartOffset, Long.MAX_VALUE), ownedEnds, false, endsEarly);
     }
 
     /** The list of a log that is cut to these offsets. */

@@ -24,6 +24,17 @@ class RemoteSegmentsTest {
     }
 
     @Test
+    void anUploadCompletesASegmentThatWasListedEarlyButNotOneThatWasTruncated() {
+        RemoteSegments whole = RemoteSegments.NONE.plus(segment(0, 10, 0), 0);
+        RemoteSegments truncated = whole.cutTo(0, 5);
+        RemoteSegments early = RemoteSegments.NONE.withEarly(whole.uploadsFor(0, 5));
+
+        assertThat(truncated.plus(segment(0, 10, 0), 0)).isEqualTo(truncated);
+        assertThat(RemoteSegments.of(early.toProto()).plus(segment(0, 10, 0), 0))
+                .isEqualTo(whole);
+    }
+
+    @Test
     void anUploadThatRetentionHasOvertakenIsOnlyOwned() {
         assertThat(RemoteSegments.NONE.plus(segment(0, 10, 0), 10))
                 .isEqualTo(new RemoteSegments(List.of(), Map.of(0, 10L), false));
