@@ -871,6 +871,31 @@ class TieredClusterTest {
     }
 
     @Test
+    void aCloneThatDeletesATopicBeforeItSeesTheBucketDeletesNothingOfItsOriginal() throws Exception {
+        start(1, TIERED);
+        produce();
+        leaveTheDisks();
+        nodes.stop(1);
+        nodes.files(1).takeSnapshot();
+        nodes.startNode(1);
+        produce();
+        leaveTheDisks();
+        awaitManifestUpTo(4);
+        nodes.stop(1);
+        List<Path> original = objects("");
+        Path away = Files.move(bucket(), folder.resolve("away"));
+
+        nodes.files(1).restoreSnapshot();
+        nodes.startNode(1);
+        nodes.append(orders, "of the clone");
+        deleteTopic("orders");
+        Files.move(away, bucket());
+
+        awaitNotice(1, "the objects of the deleted topic orders stay");
+        assertThat(objects("")).containsAll(original);
+    }
+
+    @Test
     void aBucketThatIsWrongForOnePartitionGetsNoUploadsOfAnother() throws Exception {
         start(1, TIERED);
         produce();

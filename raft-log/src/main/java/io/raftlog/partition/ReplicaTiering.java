@@ -13,6 +13,7 @@ import io.raftlog.log.remote.RemoteSegment;
 import io.raftlog.log.remote.RemoteSegments;
 import io.raftlog.log.remote.RemoteUpload;
 import io.raftlog.log.remote.SegmentCopies;
+import io.raftlog.log.remote.Tombstones;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionLogCommand.ChangeRemote;
 import io.raftlog.partition.TieringProgress.State;
@@ -499,6 +500,11 @@ public final class ReplicaTiering {
                 : new SegmentCopies(machine.remote(), files.log(), copies, files.applied()::epochOf)
                         .upload(segment, files.applied().remote());
         return upload.filter(found -> found.segment().hash() == segment.hash());
+    }
+
+    /** See {@link Tombstones#write}. The replica may be closed, and must run no action afterwards. */
+    public void writeTombstone() throws IOException {
+        Tombstones.write(machine.remote(), machine.applied().remote());
     }
 
     /** See {@link RemoteHistory#sweep}. */

@@ -5,8 +5,8 @@ import io.raftlog.broker.config.RemoteSettings;
 import io.raftlog.log.remote.Bucket;
 import io.raftlog.log.remote.Catalog;
 import io.raftlog.log.remote.Claims;
-import io.raftlog.log.remote.RemoteHistory;
 import io.raftlog.log.remote.RemoteLog;
+import io.raftlog.log.remote.Tombstones;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.model.PartitionId;
 import java.io.IOException;
@@ -77,7 +77,7 @@ final class BucketCleaner implements AutoCloseable {
         return needs;
     }
 
-    /** The deleted topics that stay, because the bucket has another history of them too. */
+    /** The deleted topics that stay, because the bucket has a manifest of them that no tombstone covers. */
     List<Catalog.Entry> forkedTopics() {
         return removesTopics() ? forkedTopics : List.of();
     }
@@ -133,7 +133,7 @@ final class BucketCleaner implements AutoCloseable {
                 if (claimed.includesTopic(topic.topicId())) {
                     continue;
                 }
-                if (hasForked(topic)) {
+                if (mayHaveForked(topic)) {
                     forked.add(topic);
                 } else {
                     Catalog.delete(bucket.store(), topic);
@@ -148,9 +148,9 @@ final class BucketCleaner implements AutoCloseable {
         }
     }
 
-    private boolean hasForked(Catalog.Entry topic) throws IOException {
+    private boolean mayHaveForked(Catalog.Entry topic) throws IOException {
         for (int partition : Catalog.partitionsOf(bucket.store(), topic)) {
-            if (RemoteHistory.hasForked(new RemoteLog(bucket, new PartitionId(topic.topicId(), partition)))) {
+            if (!Tombstones.coverAll(new RemoteLog(bucket, new PartitionId(topic.topicId(), partition)))) {
                 return true;
             }
         }

@@ -66,6 +66,7 @@ final class Tiering implements AutoCloseable {
     private final LongSupplier nanoTime;
     private final NodeClaims claims;
     private final BucketCleaner cleaner;
+    private final TombstoneWriter tombstones;
     private final TieringNotices notices;
     private final TieringTask.Context context;
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
@@ -107,6 +108,7 @@ final class Tiering implements AutoCloseable {
         this.nanoTime = nanoTime;
         this.claims = new NodeClaims(directoryId, settings, bucket, nanoTime, this::forgetListings);
         this.cleaner = new BucketCleaner(settings, bucket, claims, images, cluster.leadsMetadata(), nanoTime);
+        this.tombstones = new TombstoneWriter(claims.probeInterval());
         this.notices = new TieringNotices(nodeId, space, nanoTime);
         long rate = settings.uploadBytesPerSecond();
         this.context = new TieringTask.Context(
@@ -128,7 +130,7 @@ final class Tiering implements AutoCloseable {
         Set<PartitionReplica> active = replicas.replicas().stream()
                 .filter(replica -> replica.tiering().isActive() && image.contains(replica.id()))
                 .collect(Collectors.toSet());
-        tasks.keySet().retainAll(active);
+        endTasksExcept(active);
         unshared.keySet().retainAll(active);
         active.forEach(replica -> tasks.computeIfAbsent(replica, _ -> new TieringTask(replica, context))
                 .observe());
@@ -145,6 +147,18 @@ final class Tiering implements AutoCloseable {
             start(image);
         }
         return active.isEmpty() ? MAX_TICK : Comparators.min(MAX_TICK, claims.probeInterval());
+    }
+
+    private void endTasksExcept(Set<PartitionReplica> active) {
+        // This image is read after the replicas, so it has each deletion that has closed one.
+        Set<UUID> deleted = images.latest().deletedTopics();
+        tasks.forEach((replica, task) -> {
+            if (!active.contains(replica)
+                    && tasks.remove(replica, task)
+                    && deleted.contains(replica.id().topicId())) {
+                tombstones.add(task);
+            }
+        });
     }
 
     private void start(MetadataImage image) {
@@ -289,5 +303,7 @@ final class Tiering implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        endTasksExcept(Set.of());
+        tombstones.close();
     }
 }

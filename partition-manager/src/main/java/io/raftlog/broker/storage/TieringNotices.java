@@ -174,7 +174,7 @@ final class TieringNotices {
                 ErrorCode.OBJECTS_UNLISTED,
                 "deleted",
                 "the objects of the deleted topic " + topic.name()
-                        + " stay in the bucket, which has several histories of it below topics/" + topic.topicId(),
+                        + " stay in the bucket, which may have another history of it below topics/" + topic.topicId(),
                 OTHER_HISTORY_HINT,
                 Severity.WARNING);
     }

@@ -285,36 +285,13 @@ public final class RemoteHistory {
                                 >= segment.objectEndOffset());
     }
 
-    /**
-     * Whether the bucket may have more than one history of a partition. Nobody can then tell which belongs to a topic that was deleted. A
-     * superseded manifest that has seen a foreign one counts too, because a leader takes that of an idle clone for its predecessor.
-     */
-    public static boolean hasForked(RemoteLog objects) throws IOException {
-        List<RemoteLog.ManifestObject> listed = objects.manifests();
-        List<StoredManifest> intact = intactManifests(objects, listed);
-        Set<String> known = new HashSet<>();
-        for (StoredManifest manifest : intact) {
-            known.add(manifest.key());
-            known.addAll(manifest.predecessors());
-        }
-        return listed.stream().anyMatch(manifest -> !known.contains(manifest.key()))
-                || intact.stream().anyMatch(StoredManifest::seesForeign)
-                || newest(intact).stream()
-                                .map(manifest -> manifest.listed().segments().reversed().stream()
-                                        .findFirst()
-                                        .map(RemoteSegment::name))
-                                .distinct()
-                                .count()
-                        > 1;
-    }
-
     private static List<StoredManifest> newest(List<StoredManifest> manifests) {
         return manifests.stream()
                 .filter(manifest -> manifests.stream().noneMatch(other -> other.supersedes(manifest)))
                 .toList();
     }
 
-    private static List<StoredManifest> intactManifests(RemoteLog objects, List<RemoteLog.ManifestObject> listed)
+    static List<StoredManifest> intactManifests(RemoteLog objects, List<RemoteLog.ManifestObject> listed)
             throws IOException {
         List<StoredManifest> intact = new ArrayList<>();
         for (RemoteLog.ManifestObject object : listed) {

@@ -3,6 +3,7 @@ package io.raftlog.log.remote;
 import com.google.common.collect.Streams;
 import io.raftlog.log.compaction.AbortedRecords;
 import io.raftlog.model.PartitionId;
+import io.raftlog.objectstore.ObjectStore;
 import io.raftlog.partition.v1.RemoteManifest;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.record.RecordBatches;
@@ -22,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -73,6 +75,9 @@ public final class RemoteLog {
     private final String prefix;
     private final Map<RemoteSegment, Damage> damage = new ConcurrentHashMap<>();
     private final FailedDownloads failedDownloads = new FailedDownloads();
+
+    /** The manifests that this replica has tried to write, in any term, and has not deleted. */
+    private final Set<String> ownManifests = ConcurrentHashMap.newKeySet();
 
     public RemoteLog(Bucket bucket, PartitionId id) {
         this.bucket = bucket;
@@ -319,6 +324,7 @@ public final class RemoteLog {
     /** Deletes an object of a {@link Listing}. The caller must know that no {@linkplain Claims claim} needs it. */
     void delete(String key) throws IOException {
         bucket.store().delete(key);
+        ownManifests.remove(key);
     }
 
     /** The address of an object of a {@link Listing}, for messages. */
@@ -343,7 +349,16 @@ public final class RemoteLog {
     }
 
     void write(String key, RemoteManifest manifest) throws IOException {
+        ownManifests.add(key);
         FramedObjects.write(bucket.store(), key, manifest);
+    }
+
+    Set<String> ownManifests() {
+        return Set.copyOf(ownManifests);
+    }
+
+    ObjectStore store() throws IOException {
+        return bucket.store();
     }
 
     /** @throws IOException also if a leader has replaced the manifest since it was listed */

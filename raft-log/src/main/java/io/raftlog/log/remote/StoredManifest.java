@@ -32,9 +32,16 @@ record StoredManifest(String key, RemoteManifest content, RemoteSegments listed)
         return content.getLineage().getForeignList().contains(other.key);
     }
 
-    /** Whether this manifest's writer has found any manifest of another history. */
-    boolean seesForeign() {
-        return content.getLineage().getForeignCount() > 0;
+    /** Whether a list has had all of this manifest's segments, including a pending one. */
+    boolean isListedBy(RemoteSegments other) {
+        return listed.segments().isEmpty()
+                ? isOwnedBy(other)
+                : other.hasListed(listed.segments().getLast());
+    }
+
+    private boolean isOwnedBy(RemoteSegments other) {
+        return listed.ownedEnds().entrySet().stream()
+                .allMatch(end -> end.getValue() <= other.ownedEnds().getOrDefault(end.getKey(), 0L));
     }
 
     /** Whether the last segment may never have entered the partition's list, because the leader failed before its Raft entry. */
@@ -61,8 +68,7 @@ record StoredManifest(String key, RemoteManifest content, RemoteSegments listed)
             return false;
         }
         if (!content.hasLineage()) {
-            return listed.ownedEnds().entrySet().stream()
-                    .allMatch(end -> end.getValue() <= owned.getOrDefault(end.getKey(), 0L));
+            return isOwnedBy(log.remote());
         }
         boolean endsAlike = listed.ownedEnds().equals(owned)
                 || (isPending()

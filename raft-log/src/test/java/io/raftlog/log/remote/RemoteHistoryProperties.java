@@ -51,9 +51,6 @@ class RemoteHistoryProperties {
         for (int i = 0; i < 30; i++) {
             cluster.act();
             cluster.requireRestorable();
-            assertThat(RemoteHistory.hasForked(objects))
-                    .as("a fork without a clone")
-                    .isFalse();
         }
 
         store.puts = _ -> Put.STORED;
@@ -96,7 +93,6 @@ class RemoteHistoryProperties {
 
         clone.elect();
         clone.sweep();
-        assertThat(RemoteHistory.hasForked(objects)).as("the fork").isTrue();
         clone.act(20);
 
         assertThat(clone.sweepForDays()).contains(original.manifestKey);
@@ -104,48 +100,74 @@ class RemoteHistoryProperties {
     }
 
     @Property(tries = 100)
-    void aTopicThatACloneDeletesHasForkedHoweverItsOriginalHasStopped(@ForAll long seed) throws IOException {
+    void aClusterWithoutACloneMayRemoveItsDeletedTopic(@ForAll long seed) throws IOException {
+        random = new Random(seed);
+        var cluster = new Cluster().act(random.nextInt(20));
+
+        assertThat(cluster.deleteTopic()).isTrue();
+    }
+
+    @Property(tries = 200)
+    void aCloneMayNotRemoveATopicOfWhichItsOriginalHasUploadedMore(@ForAll long seed) throws IOException {
         random = new Random(seed);
         var original = new Cluster().act(random.nextInt(10));
         original.upload(true);
         var clone = new Cluster(original);
-        clone.elect();
         if (random.nextBoolean()) {
+            clone.elect();
             clone.writeManifest();
-            original.elect();
+            original.act(random.nextInt(3));
         }
         original.upload(true);
-        original.act(random.nextInt(5)).upload(true);
+        original.act(random.nextInt(3)).upload(true);
         if (random.nextBoolean()) {
-            original.writeManifest();
+            original.sweepForDays();
             if (random.nextBoolean()) {
                 store.put(original.manifestKey, ByteSource.wrap(new byte[9]));
             }
         }
+        clone.act(random.nextBoolean() ? 0 : random.nextInt(5));
 
-        clone.history.classify(objects.manifests(), clone.log());
-        clone.writeManifest();
-
-        assertThat(RemoteHistory.hasForked(objects)).as("the fork").isTrue();
-        original.elect();
-        original.writeManifest();
-        assertThat(RemoteHistory.hasForked(objects))
-                .as("the fork after another election")
-                .isTrue();
+        assertThat(clone.deleteTopic()).as("the clone's deletion").isFalse();
+        assertThat(original.deleteTopic()).as("the deletion in both").isTrue();
     }
 
     @Example
-    void aForkEndsWhenTheOtherManifestIsDeleted() throws IOException {
+    void theLateManifestOfADeposedLeaderKeepsNoDeletedTopic() throws IOException {
+        var deposed = new Cluster();
+        deposed.upload(true);
+        var successor = new Cluster(deposed);
+        successor.elect();
+        successor.upload(true);
+        deposed.upload(false);
+
+        assertThat(successor.deleteTopic())
+                .as("before the deposed leader knows")
+                .isFalse();
+        deposed.remote = successor.remote;
+        assertThat(deposed.deleteTopic()).isTrue();
+    }
+
+    @Example
+    void aRestartedReplicaCoversTheManifestsWhoseSegmentsItLists() throws IOException {
+        var cluster = new Cluster();
+        cluster.upload(true);
+        assertThat(Tombstones.coverAll(objects)).as("without a tombstone").isFalse();
+
+        assertThat(new Cluster(cluster).deleteTopic()).isTrue();
+    }
+
+    @Example
+    void aDamagedManifestKeepsADeletedTopicUntilItIsDeleted() throws IOException {
         var cluster = new Cluster();
         String other = objects.newManifestKey(9, 0);
         store.put(other, ByteSource.wrap(new byte[9]));
-        assertThat(RemoteHistory.hasForked(objects)).as("a damaged manifest").isTrue();
         cluster.sweepForDays();
+        assertThat(cluster.deleteTopic()).isFalse();
 
         store.delete(other);
-        cluster.sweepForDays();
 
-        assertThat(RemoteHistory.hasForked(objects)).isFalse();
+        assertThat(Tombstones.coverAll(objects)).isTrue();
     }
 
     @Property(tries = 100)
@@ -244,6 +266,7 @@ class RemoteHistoryProperties {
 
     /** A partition's replicated state, and its leader. A clone has the same id in its claims, and may elect in the same terms. */
     private final class Cluster {
+        final RemoteLog objects = new RemoteLog(new Bucket(() -> store, Bucket.NONE.cache()), ID);
         final UUID claimant;
         long term;
         int generation;
@@ -329,6 +352,12 @@ class RemoteHistoryProperties {
                         .orElseThrow()
                         .key();
             }
+        }
+
+        /** Returns whether the objects may be removed. */
+        boolean deleteTopic() throws IOException {
+            Tombstones.write(objects, remote);
+            return Tombstones.coverAll(objects);
         }
 
         void claim() throws IOException {
