@@ -2,6 +2,7 @@ package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.broker.cluster.recovery.RecoveryCoordinator;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.transaction.PartitionIds;
 import io.raftlog.metadata.transaction.Transaction;
@@ -17,6 +18,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -29,6 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Assume;
@@ -291,6 +294,27 @@ class RecoveryPlanProperties {
         RecoveryPlan now = world.plan();
         assertThat(now.refusal(shown.id(), true).isEmpty())
                 .isEqualTo(loss(now).equals(loss(shown)) && now.abandoned().equals(shown.abandoned()));
+    }
+
+    @Property(tries = 100)
+    void aRecoveryWaitsForANodeThatRestartsButNotForEver(@ForAll long seed) {
+        World world = new World(seed);
+        int restarting = 1 + world.random.nextInt(NODES.size());
+        Assume.that(world.anythingLost() && !world.surveys.containsKey(restarting));
+        RecoveryPlan shown = world.plan();
+        world.surveys.replaceAll(
+                (_, survey) -> survey.toBuilder().addReached(restarting).build());
+        RecoveryPlan halfUp = world.plan();
+        int restartSeconds = world.random.nextInt(20);
+        var seconds = new AtomicLong();
+
+        RecoveryPlan plan = RecoveryCoordinator.planAfterRestarts(
+                shown.id(),
+                () -> seconds.get() < restartSeconds ? halfUp : shown,
+                () -> Instant.ofEpochSecond(seconds.get()),
+                seconds::incrementAndGet);
+
+        assertThat(plan.refusal(shown.id(), true).isEmpty()).isEqualTo(restartSeconds <= 11);
     }
 
     private static List<String> loss(RecoveryPlan plan) {

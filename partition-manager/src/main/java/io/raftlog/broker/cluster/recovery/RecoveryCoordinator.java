@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -98,7 +99,8 @@ public final class RecoveryCoordinator {
 
     private RecoveryPlan run(String planId, boolean apply) {
         Map<Integer, RaftMember> nodes = new TreeMap<>();
-        RecoveryPlan plan = planAfterRestarts(planId, nodes);
+        RecoveryPlan plan = planAfterRestarts(
+                planId, () -> planOnce(nodes), clock, () -> LockSupport.parkNanos(RETRY_BACKOFF.toNanos()));
         RequestException.throwIfPresent(plan.refusal(planId, apply));
         if (!apply) {
             return plan;
@@ -136,20 +138,25 @@ public final class RecoveryCoordinator {
     }
 
     /** Plans again while a node may be restarting, as nodes do when they find their directory stale. */
-    private RecoveryPlan planAfterRestarts(String planId, Map<Integer, RaftMember> nodes) {
+    public static RecoveryPlan planAfterRestarts(
+            String planId, Supplier<RecoveryPlan> plans, InstantSource clock, Runnable backoff) {
         Instant deadline = clock.instant().plus(RESTART_TIMEOUT);
         while (true) {
-            Map<Integer, NodeSurvey> surveys = surveyAll(nodes);
-            // The nodes of another founding would count as lost, although their real directories may be intact.
-            RequestException.throwIfPresent(founding.notices().stream()
-                    .findFirst()
-                    .map(conflict -> new Refusal(ErrorCode.RECOVERY_REFUSED, conflict.message(), conflict.hint())));
-            RecoveryPlan plan = plan(surveys);
+            RecoveryPlan plan = plans.get();
             if (!plan.mayMissRestartingNode(planId) || clock.instant().isAfter(deadline)) {
                 return plan;
             }
-            LockSupport.parkNanos(RETRY_BACKOFF.toNanos());
+            backoff.run();
         }
+    }
+
+    private RecoveryPlan planOnce(Map<Integer, RaftMember> nodes) {
+        Map<Integer, NodeSurvey> surveys = surveyAll(nodes);
+        // The nodes of another founding would count as lost, although their real directories may be intact.
+        RequestException.throwIfPresent(founding.notices().stream()
+                .findFirst()
+                .map(conflict -> new Refusal(ErrorCode.RECOVERY_REFUSED, conflict.message(), conflict.hint())));
+        return plan(surveys);
     }
 
     /**
