@@ -145,15 +145,17 @@ class BucketBackupTest {
             run("raftlog topic create aside -p 1; raftlog backup --to s3://archive/large -t aside --keep 1");
 
             relay.bytes.set(0);
-            relay.breakAt(5 * MIB, 1_000 * MIB);
+            relay.breakAt(69 * MIB, 1_000 * MIB);
             run(backup + endpoint);
             assertThat(relay.bytes.getAndSet(0))
-                    .as("the second file, and an attempt")
-                    .isBetween(25L * MIB, 27L * MIB);
+                    .as("the first file is read, and the second is written after an attempt")
+                    .isBetween(88L * MIB, 92L * MIB);
 
             write("scans", 1);
             run(backup + endpoint);
-            assertThat(relay.bytes.get()).isLessThan(2 * MIB);
+            assertThat(relay.bytes.get())
+                    .as("both files are read, and a record is written")
+                    .isBetween(84L * MIB, 87L * MIB);
 
             String records = run("raftlog consume scans -e | cksum; raftlog topic delete scans --yes >/dev/null");
             relay.breaks.set(0);

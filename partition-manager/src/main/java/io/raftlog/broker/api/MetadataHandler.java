@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Describes nodes and topics from this node's copy of the metadata. It is the listeners' only view of the metadata, and
@@ -43,6 +44,7 @@ public final class MetadataHandler {
     private final Map<String, String> topicDefaults;
     private final MetadataAccess metadata;
     private final PartitionLeaders leaders;
+    private final long incarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
 
     /** @param topicDefaults the defaults for topic configs in this node's configuration */
     public MetadataHandler(
@@ -142,6 +144,7 @@ public final class MetadataHandler {
         var response = GetMetadataResponse.newBuilder()
                 .setClusterId(clusterId)
                 .setNodeId(nodeId)
+                .setIncarnation(incarnation)
                 .setMetadataLeaderId(leaderId())
                 .setMetadataVersion(image.version())
                 .setMovesPaused(image.membership().movesPaused())

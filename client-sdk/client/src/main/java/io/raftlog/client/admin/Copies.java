@@ -59,6 +59,12 @@ public interface Copies {
      */
     CompletableFuture<Set<UUID>> deletedAmong(Set<UUID> topicIds);
 
+    /**
+     * Returns a random number of each node that responds, which is new with each start. A clone has the files of its original, but none of
+     * these numbers. Nodes of 0.10.0 report none.
+     */
+    CompletableFuture<Set<Long>> incarnations();
+
     /** The log start offset of the partition. */
     CompletableFuture<Long> firstOffset(PartitionId partition);
 

@@ -74,6 +74,7 @@ public final class Backup {
 
     private List<Topic> topics = List.of();
     private List<String> shortfalls = List.of("it was not finished");
+    private Set<Long> incarnations = Set.of();
     private long lastCheckpointNanos = System.nanoTime();
 
     private Backup(
@@ -173,6 +174,7 @@ public final class Backup {
             }
             throw e;
         }
+        incarnations = Workers.await(copies.incarnations());
         Manifest all = manifest(groups(moment), groupConfigs, access);
         return target.complete(selectedTopics.isEmpty() ? all : all.only(selectedTopics));
     }
@@ -359,7 +361,7 @@ public final class Backup {
                 groupConfigs,
                 access,
                 selectedTopics,
-                Optional.of(new Coverage(shortfalls, otherHistories)));
+                Optional.of(new Coverage(shortfalls, otherHistories, incarnations)));
     }
 
     private List<Group> groups(Moment moment) {

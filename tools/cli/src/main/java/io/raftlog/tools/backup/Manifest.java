@@ -71,13 +71,15 @@ public record Manifest(
      *
      * @param shortfalls why it may lack records that were readable at its moment
      * @param otherHistories the names of earlier backups with records that the cluster no longer had, or had other ones for
+     * @param incarnations see {@link io.raftlog.client.admin.Copies#incarnations}. Backups that have one in common are of one history
      */
-    public record Coverage(List<String> shortfalls, Set<String> otherHistories) {
-        static final Coverage FULL = new Coverage(List.of(), Set.of());
+    public record Coverage(List<String> shortfalls, Set<String> otherHistories, Set<Long> incarnations) {
+        static final Coverage FULL = new Coverage(List.of(), Set.of(), Set.of());
 
         public Coverage {
             shortfalls = List.copyOf(shortfalls);
             otherHistories = Set.copyOf(otherHistories);
+            incarnations = Set.copyOf(incarnations);
         }
     }
 
@@ -237,6 +239,10 @@ public record Manifest(
     /** See {@link Coverage#shortfalls}. */
     public List<String> shortfalls() {
         return coverage.map(Coverage::shortfalls).orElse(List.of());
+    }
+
+    Set<Long> incarnations() {
+        return coverage.map(Coverage::incarnations).orElse(Set.of());
     }
 
     /** What the operator should know before relying on a manifest without a checksum; empty if it has one. */

@@ -14,9 +14,9 @@ import io.raftlog.tools.backup.Witnesses.Witness;
 import io.raftlog.tools.mirror.Workers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -126,24 +126,28 @@ final class PartitionCopy {
         }
         for (RecordFile file : partition.filesFrom(first)) {
             if (file.bytes() < backup.minSharedBytes()
-                    || !isStored(earlier, file)
+                    || !isIntact(earlier, file)
                     || !target.share(earlier.entry(), file)) {
                 break;
             }
             files.add(file);
             next = file.end();
+            witnesses = new Witnesses(partition.witnesses(), next);
+            // Reading all files may take longer than a lease lasts, and only a checkpoint renews that.
+            finishFile();
         }
-        if (files.isEmpty()) {
-            return false;
-        }
-        witnesses = new Witnesses(partition.witnesses(), next);
-        return true;
+        return !files.isEmpty();
     }
 
-    private boolean isStored(StoredBackup earlier, RecordFile file) throws IOException {
+    /** Reads a file, because every later backup would inherit its damage. */
+    private boolean isIntact(StoredBackup earlier, RecordFile file) throws Exception {
         try {
-            return earlier.files(topic, id.partition()).bytesOf(file).equals(OptionalLong.of(file.bytes()));
-        } catch (CommandFailure _) {
+            file.read(earlier.files(topic, id.partition()), _ -> {});
+            return true;
+        } catch (NoSuchFileException _) {
+            return false;
+        } catch (CommandFailure | IOException unreadable) {
+            listener.warn(this + ": does not share a file of " + earlier.location() + ": " + unreadable.getMessage());
             return false;
         }
     }

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
@@ -28,20 +29,23 @@ import org.jspecify.annotations.Nullable;
  * Deletes old backups, each only if a kept one succeeds it. A <i>successor</i> has its records, except those that the cluster has deleted, and
  * all files that the two do not share were read back. So if the old backup could be restored, then its successor can.
  *
- * <p>A topic counts as deleted only if the cluster says so, because a rollback or a recovery also makes topics disappear.
+ * <p>A topic counts as deleted only if the cluster says so, because a rollback or a recovery also makes topics disappear. And the
+ * deletion counts only within the history that has made it, because a clone's says nothing about the backups of its original.
  *
  * <p>The oldest kept backup is tried first. It shares most, so the cost follows what was written between two backups.
  */
 public final class Pruning {
     private final StoredBackup newest;
+    private final List<StoredBackup> backups;
     private final Set<UUID> deletedTopics;
     private final Consumer<String> log;
 
     /** The {@linkplain PartitionFiles#fileKey keys} of the files that were read back. */
     private final Set<Object> intact = ConcurrentHashMap.newKeySet();
 
-    private Pruning(StoredBackup newest, Set<UUID> deletedTopics, Consumer<String> log) {
+    private Pruning(StoredBackup newest, List<StoredBackup> backups, Set<UUID> deletedTopics, Consumer<String> log) {
         this.newest = newest;
+        this.backups = backups;
         this.deletedTopics = deletedTopics;
         this.log = log;
     }
@@ -63,9 +67,9 @@ public final class Pruning {
                 .map(Topic::id)
                 .collect(Collectors.toCollection(HashSet::new));
         newest.manifest().topics().forEach(topic -> missing.remove(topic.id()));
-        var pruning =
-                new Pruning(newest, missing.isEmpty() ? Set.of() : Workers.await(cluster.deletedAmong(missing)), log);
-        List<StoredBackup> series = pruning.seriesIn(backups);
+        var pruning = new Pruning(
+                newest, backups, missing.isEmpty() ? Set.of() : Workers.await(cluster.deletedAmong(missing)), log);
+        List<StoredBackup> series = pruning.series();
         List<StoredBackup> kept = new ArrayList<>(series.subList(0, Math.min(keep, series.size())));
         List<StoredBackup> obsolete = new ArrayList<>();
         for (StoredBackup old : series.subList(kept.size(), series.size())) {
@@ -92,7 +96,7 @@ public final class Pruning {
      * Returns the new backup and the older ones that count with it, newest first. They have the same cluster and the same scope, so that a
      * backup of one topic, or one without users, displaces no complete one.
      */
-    private List<StoredBackup> seriesIn(List<StoredBackup> backups) {
+    private List<StoredBackup> series() {
         Manifest own = newest.manifest();
         List<StoredBackup> series = new ArrayList<>(List.of(newest));
         for (StoredBackup backup : backups) {
@@ -123,10 +127,28 @@ public final class Pruning {
                 .filter(this::hasVanished)
                 .map(Topic::name)
                 .toList();
+        if (vanished.isEmpty()
+                && old.manifest().topics().stream().map(Topic::id).anyMatch(deletedTopics::contains)
+                && !isOneHistory(old.manifest(), newest.manifest())) {
+            return "it has a deleted topic, and all nodes have restarted since, so a clone may have deleted that";
+        }
         return vanished.isEmpty()
                 ? "no newer backup has all its records, as after a rollback or beside a clone"
                 : "the new backup lacks " + String.join(", ", vanished)
                         + ", and the cluster reports no deletion, as after a rollback or with nodes of 0.10.0";
+    }
+
+    /** Whether a chain of backups leads from one to another, in which a node has served each pair without a restart. */
+    private boolean isOneHistory(Manifest one, Manifest other) {
+        Set<Long> reached = new HashSet<>(one.incarnations());
+        for (boolean grows = true; grows; ) {
+            grows = false;
+            for (StoredBackup backup : backups) {
+                Set<Long> incarnations = backup.manifest().incarnations();
+                grows |= !Collections.disjoint(reached, incarnations) && reached.addAll(incarnations);
+            }
+        }
+        return !Collections.disjoint(reached, other.incarnations());
     }
 
     private void spare(StoredBackup backup, String reason) {
@@ -187,7 +209,7 @@ public final class Pruning {
             Optional<Topic> current = newest.manifest().topic(topic.id());
             Optional<Topic> later = candidate.topic(topic.id());
             boolean deleted = deletedTopics.contains(topic.id());
-            if (deleted && later.isEmpty()) {
+            if (deleted && later.isEmpty() && isOneHistory(old, candidate)) {
                 continue;
             }
             for (Partition earlier : topic.partitions()) {

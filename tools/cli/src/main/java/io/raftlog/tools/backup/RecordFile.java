@@ -141,6 +141,6 @@ public record RecordFile(
         return CommandFailure.failed(
                 file + " is damaged: " + reason,
                 "use another backup",
-                "later backups share this file: delete it, and the next one copies its records again");
+                "other backups may share this file; the next one copies its records from the cluster again");
     }
 }

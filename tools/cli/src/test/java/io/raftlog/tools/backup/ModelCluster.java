@@ -60,6 +60,7 @@ final class ModelCluster {
     long end;
     long firstDirtyOffset;
     int leaderEpoch = 1;
+    Set<Long> incarnations = Set.of(VALUES.incrementAndGet());
 
     /** These act on the cluster while a backup runs. */
     Runnable beforeRead = () -> {};
@@ -122,7 +123,9 @@ final class ModelCluster {
         next.emptyTopics.addAll(emptyTopics);
         next.deletedTopics.addAll(deletedTopics);
         next.deletedTopics.add(topicId);
+        Set<Long> running = incarnations;
         returnTo(next);
+        incarnations = running;
     }
 
     ModelCluster createEmptyTopic() {
@@ -160,6 +163,7 @@ final class ModelCluster {
         end = snapshot.end;
         firstDirtyOffset = snapshot.firstDirtyOffset;
         leaderEpoch = snapshot.leaderEpoch;
+        incarnations = Set.of(VALUES.incrementAndGet());
     }
 
     /** What a consumer gets. */
@@ -180,6 +184,7 @@ final class ModelCluster {
                 completedFuture(deletedTopics.stream()
                         .filter(((Set<?>) arguments[0])::contains)
                         .collect(Collectors.toSet()));
+            case "incarnations" -> completedFuture(incarnations);
             case "groupConfigs" -> completedFuture(Map.of());
             case "awaitMarkers" -> completedFuture(0L);
             case "firstOffset" -> completedFuture(isEmpty(arguments[0]) ? 0 : start);

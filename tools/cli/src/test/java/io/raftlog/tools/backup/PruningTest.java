@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftlog.tools.backup.Archive.Kind;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,13 +46,16 @@ class PruningTest {
     }
 
     @Test
-    void aDamagedFileThatLaterBackupsShareDoesNotEither() throws Exception {
-        archive.backUp(cluster.write(1));
-        archive.damage(fileOf(archive.backUp(cluster.write(7)), 0));
-        archive.backUp(cluster.write(1));
+    void aNewBackupSharesNoDamagedFile() throws Exception {
+        archive.backUp(cluster.write(16));
+        archive.damage(fileOf(archive.backUp(cluster.write(8)), 1));
+        StoredBackup newest = archive.backUp(cluster.write(1));
 
-        assertThatThrownBy(() -> archive.prune(2)).hasMessageContaining("is damaged");
-        assertThat(archive.locations()).hasSize(3);
+        archive.prune(1);
+
+        assertThat(archive.locations()).containsExactly(newest.location());
+        assertThat(Archive.recordsOf(newest)).isEqualTo(cluster.readable());
+        assertThat(archive.log.getFirst()).contains("is damaged");
     }
 
     @Test
@@ -138,6 +142,34 @@ class PruningTest {
         archive.backUp(cluster.write(2).createEmptyTopic());
         archive.backUp(cluster.deleteEmptyTopic());
         cluster.recreateTopic();
+        StoredBackup newest = archive.backUp(cluster);
+
+        archive.prune(1);
+
+        assertThat(archive.locations()).containsExactly(newest.location());
+    }
+
+    @Test
+    void aTopicThatACloneHasDeletedKeepsTheBackupOfItsOriginal() throws Exception {
+        ModelCluster clone = cluster.write(2).snapshot();
+        StoredBackup original = archive.backUp(cluster.write(4));
+        clone.recreateTopic();
+        archive.backUp(clone);
+
+        archive.prune(1);
+
+        assertThat(archive.locations()).contains(original.location());
+        assertThat(archive.log).singleElement().asString().contains("a clone may have deleted");
+    }
+
+    @Test
+    void aRollingRestartKeepsNoBackupOfADeletedTopic() throws Exception {
+        cluster.incarnations = Set.of(-1L, -2L);
+        archive.backUp(cluster.write(2));
+        cluster.recreateTopic();
+        cluster.incarnations = Set.of(-2L, -3L);
+        archive.backUp(cluster);
+        cluster.incarnations = Set.of(-3L, -4L);
         StoredBackup newest = archive.backUp(cluster);
 
         archive.prune(1);

@@ -25,6 +25,7 @@ import io.raftlog.protocol.v1.FetchRequest;
 import io.raftlog.protocol.v1.FetchedOffset;
 import io.raftlog.protocol.v1.FetchedPartition;
 import io.raftlog.protocol.v1.GetMetadataRequest;
+import io.raftlog.protocol.v1.GetMetadataResponse;
 import io.raftlog.protocol.v1.GroupConfigs;
 import io.raftlog.protocol.v1.GroupsGrpc;
 import io.raftlog.protocol.v1.HoldTransactionsRequest;
@@ -60,6 +61,7 @@ final class RoutedCopies implements Copies {
     /** A silent node must not use up the time in which the others hold their transactions. */
     private static final Duration MAX_HOLD_WAIT = Duration.ofSeconds(1);
 
+    private static final Duration MAX_INCARNATION_WAIT = Duration.ofSeconds(3);
     private static final int READ_BYTES = 2 << 20;
     private static final int UNKNOWN_EPOCH = -1;
 
@@ -88,6 +90,22 @@ final class RoutedCopies implements Copies {
         return forApplications(router.change(ClusterGrpc.getGetMetadataMethod(), request.build())
                 .thenApply(response -> response.getDeletedTopicIdsList().stream()
                         .map(ids::get)
+                        .collect(Collectors.toUnmodifiableSet())));
+    }
+
+    @Override
+    public CompletableFuture<Set<Long>> incarnations() {
+        List<CompletableFuture<Long>> calls = router.metadata().view().nodes().values().stream()
+                .map(node -> router.call(
+                                node, ClusterGrpc.getGetMetadataMethod(), GetMetadataRequest.getDefaultInstance())
+                        .thenApply(GetMetadataResponse::getIncarnation)
+                        .completeOnTimeout(0L, MAX_INCARNATION_WAIT.toMillis(), TimeUnit.MILLISECONDS)
+                        .exceptionally(_ -> 0L))
+                .toList();
+        return forApplications(CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
+                .thenApply(_ -> calls.stream()
+                        .map(CompletableFuture::join)
+                        .filter(incarnation -> incarnation != 0)
                         .collect(Collectors.toUnmodifiableSet())));
     }
 
