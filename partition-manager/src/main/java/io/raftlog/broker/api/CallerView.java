@@ -1,5 +1,7 @@
 package io.raftlog.broker.api;
 
+import static io.raftlog.broker.access.Permission.Operation.ALTER;
+import static io.raftlog.broker.access.Permission.Operation.CLUSTER_ACTION;
 import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
 import static io.raftlog.broker.access.Permission.Operation.DESCRIBE_CONFIGS;
 
@@ -80,6 +82,18 @@ public final class CallerView {
 
     public boolean allows(Permission permission) {
         return authorizer.allows(caller, permission);
+    }
+
+    /** The permission to hold commits for a moment. ClusterAction changes nothing, so backups and mirrors need not have Alter. */
+    public Permission toHoldCommits() {
+        return allows(ALTER.cluster()) ? ALTER.cluster() : CLUSTER_ACTION.cluster();
+    }
+
+    /** The permissions to export password hashes. In Kafka, too, ClusterAction reads the metadata log, which has them. */
+    public List<Permission> toExportUsers() {
+        return allows(ALTER.security())
+                ? List.of(ALTER.security())
+                : List.of(CLUSTER_ACTION.security(), DESCRIBE_CONFIGS.security());
     }
 
     /** Returns the error for one entry of a request, or empty if the caller has the permission. */

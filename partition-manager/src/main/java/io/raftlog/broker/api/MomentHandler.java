@@ -36,7 +36,8 @@ import java.util.stream.Stream;
  *
  * <p>The metadata group decides all transactions. Values that were read while it decided none belong together, so they are read between
  * two fingerprints of its decisions. If those differ, all nodes hold their commits during a second attempt. That takes only round trips
- * within the cluster, however far away the caller is. Holds are paced, so that they take a small share of the time, whoever asks for them.
+ * within the cluster, however far away the caller is. Holds are paced, so that they take a small share of the time. A mere reader gets none,
+ * because it could use up those of a mirror.
  *
  * <p>Thread-safe.
  */
@@ -100,11 +101,17 @@ public final class MomentHandler {
                 request -> CompletableFuture.completedFuture(request).thenComposeAsync(transactions::hold, executor));
     }
 
+    public static boolean mayHold(CallerView view) {
+        return view.allows(view.toHoldCommits());
+    }
+
     /** Fails with {@link RequestException} unless this node is the coordinator. */
     public CompletableFuture<TakeMomentResponse> take(TakeMomentRequest request, CallerView view) {
         transactions.requireCoordinator();
         MetadataImage image = metadata.image();
-        if (request.getGroupIdsCount() > MAX_GROUPS) {
+        boolean mayHold = mayHold(view);
+        // A mirror names the transactional groups of all users, so this limit would let one of them end its moments.
+        if (!mayHold && request.getGroupIdsCount() > MAX_GROUPS) {
             throw RequestException.invalid("more than " + MAX_GROUPS + " groups in one request");
         }
         List<PartitionId> partitions = request.getTopicIdsList().stream()
@@ -116,6 +123,7 @@ public final class MomentHandler {
             long beganNanos = nanoTime.getAsLong();
             long allowedNanos = nextHoldNanos.get();
             if (!first.isDisturbed()
+                    || !mayHold
                     || beganNanos - allowedNanos < 0
                     || !nextHoldNanos.compareAndSet(allowedNanos, beganNanos + PAUSE_PER_HOLD * MAX_HOLD.toNanos())) {
                 return CompletableFuture.completedFuture(first.moment());

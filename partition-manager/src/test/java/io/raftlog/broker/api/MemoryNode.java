@@ -179,28 +179,41 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 InstantSource.system());
     }
 
-    /** Creates all handlers. {@code groups} is the coordinator of a node that does not lead the metadata group. */
-    public Handlers handlers(HostedGroups groups) {
+    TransactionCoordinator transactions() {
         InstantSource clock = InstantSource.system();
-        var listOffsets = new ListOffsetsHandler(routing, Duration.ofSeconds(30), Runnable::run, () -> 0);
-        var describer = new MetadataHandler("c", NODE, List.of(), Map.of(), metadata, leaders);
         var commands = new TransactionCommands(this);
-        var transactions = new TransactionCoordinator(
+        return new TransactionCoordinator(
                 commands,
                 new TransactionGate(images, commands, this, Runnable::run, clock),
                 images,
                 new TransactionLimits(Duration.ofHours(1), Duration.ofDays(7), 1 << 20),
                 producerIds::next,
                 clock);
-        var leaderQueries = new LeaderQueryHandler(
+    }
+
+    private ListOffsetsHandler listOffsets() {
+        return new ListOffsetsHandler(routing, Duration.ofSeconds(30), Runnable::run, () -> 0);
+    }
+
+    LeaderQueryHandler leaderQueries() {
+        return new LeaderQueryHandler(
                 NODE,
                 metadata::image,
                 PeerPorts.DISCONNECTED,
-                listOffsets,
+                listOffsets(),
                 fetch(1 << 20),
                 queues(),
                 this,
                 Runnable::run);
+    }
+
+    /** Creates all handlers. {@code groups} is the coordinator of a node that does not lead the metadata group. */
+    public Handlers handlers(HostedGroups groups) {
+        InstantSource clock = InstantSource.system();
+        ListOffsetsHandler listOffsets = listOffsets();
+        var describer = new MetadataHandler("c", NODE, List.of(), Map.of(), metadata, leaders);
+        TransactionCoordinator transactions = transactions();
+        LeaderQueryHandler leaderQueries = leaderQueries();
         var status = new NodeStatusHandler(
                 new NodeStatusHandler.Identity(NODE, "c", "9.9", 17),
                 this,

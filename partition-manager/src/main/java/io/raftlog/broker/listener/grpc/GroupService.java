@@ -65,7 +65,7 @@ final class GroupService {
                 (caller, request) -> groups.describe(request).thenApply(api.view(caller)::filter));
         endpoints.bulk(
                 GroupsGrpc.getGetGroupLagMethod(),
-                request -> request.getGroupIdsCount() == 1
+                (caller, request) -> request.getGroupIdsCount() == 1
                         ? Math.floorMod(request.getGroupIds(0).hashCode(), LAG_QUEUES)
                         : LAG_QUEUES,
                 request ->

@@ -43,7 +43,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
+import java.util.function.ToIntBiFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -185,7 +185,7 @@ final class GrpcEndpoints {
             MethodDescriptor<Q, R> method,
             Function<Q, List<Permission>> permissions,
             BiFunction<Caller, Q, CompletableFuture<R>> handler) {
-        bulk(method, request -> 0, permissions, handler);
+        bulk(method, (caller, request) -> 0, permissions, handler);
     }
 
     /**
@@ -195,15 +195,15 @@ final class GrpcEndpoints {
      */
     <Q, R extends Message> void bulk(
             MethodDescriptor<Q, R> method,
-            ToIntFunction<Q> queue,
+            ToIntBiFunction<Caller, Q> queue,
             Function<Q, List<Permission>> permissions,
             BiFunction<Caller, Q, CompletableFuture<R>> handler) {
         bindUnary(
                 method,
                 true,
                 permissions,
-                (caller, request) ->
-                        inTurn(List.of(method, queue.applyAsInt(request)), () -> handler.apply(caller, request)),
+                (caller, request) -> inTurn(
+                        List.of(method, queue.applyAsInt(caller, request)), () -> handler.apply(caller, request)),
                 errorField(method));
     }
 

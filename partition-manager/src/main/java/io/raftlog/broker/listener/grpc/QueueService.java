@@ -115,7 +115,7 @@ final class QueueService {
                         request.getEndOffset()));
         endpoints.bulk(
                 QueuesGrpc.getExportQueueMethod(),
-                request -> Math.floorMod(request.getPartition().hashCode(), EXPORT_QUEUES),
+                (caller, request) -> Math.floorMod(request.getPartition().hashCode(), EXPORT_QUEUES),
                 request -> List.of(
                         DESCRIBE.group(request.getQueue()),
                         DESCRIBE.topic(

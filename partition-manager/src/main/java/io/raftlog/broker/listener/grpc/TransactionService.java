@@ -1,7 +1,6 @@
 package io.raftlog.broker.listener.grpc;
 
 import static io.raftlog.broker.access.Permission.Operation.ALTER;
-import static io.raftlog.broker.access.Permission.Operation.CLUSTER_ACTION;
 import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
 import static io.raftlog.broker.access.Permission.Operation.READ;
 import static io.raftlog.broker.access.Permission.Operation.WRITE;
@@ -54,9 +53,8 @@ final class TransactionService {
                     return transactions.abort(request);
                 });
         endpoints.unary(TransactionsGrpc.getHoldTransactionsMethod(), request -> List.of(), (caller, request) -> {
-            // A backup's user may have ClusterAction, which allows far less than Alter.
-            Permission needed = api.view(caller).allows(ALTER.cluster()) ? ALTER.cluster() : CLUSTER_ACTION.cluster();
-            RequestException.throwIfPresent(api.admit(caller, "HoldTransactions", needed));
+            RequestException.throwIfPresent(
+                    api.admit(caller, "HoldTransactions", api.view(caller).toHoldCommits()));
             return transactions.hold(request);
         });
         endpoints.unary(
@@ -69,6 +67,8 @@ final class TransactionService {
                 (caller, request) -> transactions.awaitMarkers(request));
         endpoints.bulk(
                 TransactionsGrpc.getTakeMomentMethod(),
+                // Readers queue apart from mirrors.
+                (caller, request) -> MomentHandler.mayHold(api.view(caller)) ? 1 : 0,
                 request -> request.getTopicIdsCount() == 0
                         ? List.of(READ.allTopics())
                         : request.getTopicIdsList().stream()
