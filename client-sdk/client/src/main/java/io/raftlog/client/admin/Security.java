@@ -61,7 +61,7 @@ public interface Security {
     /** All users, ordered by name. */
     CompletableFuture<List<UserListing>> listUsers();
 
-    /** All users with their hashed passwords, for a backup. It needs the permission to alter the cluster. */
+    /** All users with their hashed passwords, for a backup. It needs ClusterAction and DescribeConfigs on the cluster, or Alter. */
     CompletableFuture<List<User>> exportUsers();
 
     /**

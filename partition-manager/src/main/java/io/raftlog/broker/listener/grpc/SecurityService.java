@@ -7,6 +7,7 @@ import static io.raftlog.broker.access.Permission.Operation.DESCRIBE_CONFIGS;
 
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.access.Permission;
+import io.raftlog.broker.api.Api;
 import io.raftlog.broker.api.SecurityHandler;
 import io.raftlog.broker.api.SecurityStatusHandler;
 import io.raftlog.broker.runtime.RequestException;
@@ -101,8 +102,17 @@ final class SecurityService {
                 (caller, request) -> security.deleteUser(caller, request.getName(), request.getDryRun()));
         endpoints.bulk(
                 SecurityGrpc.getListUsersMethod(),
-                request -> List.of(request.getWithKeys() ? ALTER.security() : DESCRIBE.cluster()),
-                (caller, request) -> security.read().thenApply(access -> users(access, request.getWithKeys())));
+                request -> request.getWithKeys() ? List.of() : List.of(DESCRIBE.cluster()),
+                (caller, request) -> {
+                    if (request.getWithKeys()) {
+                        Api api = endpoints.api();
+                        api.view(caller)
+                                .toExportUsers()
+                                .forEach(needed ->
+                                        RequestException.throwIfPresent(api.admit(caller, "ListUsers", needed)));
+                    }
+                    return security.read().thenApply(access -> users(access, request.getWithKeys()));
+                });
     }
 
     private static void bindRules(GrpcEndpoints endpoints, SecurityHandler security) {

@@ -23,6 +23,7 @@ public record Grants(
         List<String> transactionalIds,
         List<String> streamsApplications,
         boolean monitor,
+        boolean export,
         boolean admin) {
 
     public List<Acl> aclsOf(String user) {
@@ -40,6 +41,16 @@ public record Grants(
         }
         if (monitor) {
             acls.addAll(onEverything(user, Operation.DESCRIBE));
+        }
+        if (export) {
+            // Read on a group would allow commits.
+            acls.add(AclWords.allow(user, Operation.READ, TOPIC, Acl.WILDCARD));
+            acls.add(AclWords.allow(user, Operation.CLUSTER_ACTION, CLUSTER, Acl.CLUSTER_NAME));
+            for (Operation operation : List.of(Operation.DESCRIBE, Operation.DESCRIBE_CONFIGS)) {
+                acls.add(AclWords.allow(user, operation, CLUSTER, Acl.CLUSTER_NAME));
+                acls.add(AclWords.allow(user, operation, TOPIC, Acl.WILDCARD));
+                acls.add(AclWords.allow(user, operation, GROUP, Acl.WILDCARD));
+            }
         }
         if (admin) {
             acls.addAll(onEverything(user, Operation.ALL));

@@ -34,10 +34,18 @@ final class GrantOptions {
     @Option(names = "--monitor", description = "It sees metrics, status, and the names of everything, but no records.")
     boolean monitor;
 
+    @Option(
+            names = "--export",
+            description =
+                    "It makes backups, or is the source of a mirror. It reads all records, offsets, rules and password"
+                            + " hashes, and changes nothing.")
+    boolean export;
+
     @Option(names = "--admin", description = "It may do everything, including changes to users and rules.")
     boolean admin;
 
     Grants toGrants() {
-        return new Grants(writes, reads, creates, groups, transactionalIds, streamsApplications, monitor, admin);
+        return new Grants(
+                writes, reads, creates, groups, transactionalIds, streamsApplications, monitor, export, admin);
     }
 }

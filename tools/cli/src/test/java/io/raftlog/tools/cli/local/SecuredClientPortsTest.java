@@ -500,7 +500,8 @@ class SecuredClientPortsTest {
         try (var pair = new SecuredNodes(folder)) {
             pair.start(2, id -> Map.of());
             try (RaftlogClient owner = RaftlogClient.connect(pair.admin())) {
-                var monitor = new Grants(List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), true, false);
+                var monitor = new Grants(
+                        List.of(), List.of(), List.of(), List.of(), List.of(), List.of(), true, false, false);
                 owner.admin()
                         .security()
                         .createUser("prometheus", PASSWORD, monitor.aclsOf("prometheus"))

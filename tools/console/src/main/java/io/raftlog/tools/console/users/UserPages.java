@@ -149,6 +149,7 @@ public final class UserPages {
                         List.of(),
                         List.of(),
                         options.contains("--monitor"),
+                        /* export= */ false,
                         options.contains("--admin"))
                 .aclsOf(name);
         if (request.mode() == ChangeMode.DRY_RUN) {
