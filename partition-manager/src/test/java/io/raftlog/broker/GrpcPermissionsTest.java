@@ -102,9 +102,12 @@ class GrpcPermissionsTest {
             InitProducer | | write topic some
             InitProducer | | idempotent-write cluster
             Produce | partition {topic_id: $orders} batches: $batch | write topic orders
-            AppendCopies | partition {topic_id: $mirrored} source: "a/b" batches: $copy | write topic mirrored, alter topic mirrored
-            AppendCopies | partition {topic_id: $mirrored} source: "a/b" log_start_offset: 1 | write topic mirrored, alter topic mirrored, delete topic mirrored
-            TruncateCopy | partition {topic_id: $mirrored} source: "a/b" dry_run: true | alter topic mirrored, delete topic mirrored
+            AppendCopies | partition {topic_id: $mirrored} source: "a/b" batches: $copy | write topic mirrored, alter topic mirrored, write topic __raftlog_mirror
+            AppendCopies | partition {topic_id: $mirrored} source: "a/b" log_start_offset: 1 | write topic mirrored, alter topic mirrored, delete topic mirrored, write topic __raftlog_mirror
+            TruncateCopy | partition {topic_id: $mirrored} source: "a/b" dry_run: true | alter topic mirrored, delete topic mirrored, write topic __raftlog_mirror
+            CreateTopic | name: "marked" replication_factor: 1 configs {key: "mirror.source" value: "a/c"} | create topic marked, write topic __raftlog_mirror
+            AlterTopic | name: "marked" unset_configs: "mirror.source" | alter-configs topic marked, write topic __raftlog_mirror
+            AlterTopic | name: "marked" set_configs {key: "mirror.promoted" value: "a/c 1"} | alter-configs topic marked, write topic __raftlog_mirror
             Fetch | max_bytes: 999 partitions {partition {topic_id: $orders} max_bytes: 999} | read topic orders
             ListOffsets | partitions {partition {topic_id: $orders} latest: true} | describe topic orders
             CommitOffsets | group_id: "idle" offsets {partition {topic_id: $orders} offset: 1} | read group idle, read topic orders
@@ -153,6 +156,7 @@ class GrpcPermissionsTest {
             AlterUser | name: "new" disconnect: true | alter cluster
             ListUsers | | describe cluster
             ListUsers | with_keys: true | alter cluster
+            ListUsers | with_keys: true | cluster-action cluster, describe-configs cluster
             DeleteUser | name: "new" | alter cluster
             AlterAcls | add {principal: "User:x" host: "*" operation: READ permission_type: ALLOW resource_type: GROUP resource_name: "x" pattern_type: LITERAL} | alter cluster
             ListAcls | | describe cluster

@@ -113,9 +113,14 @@ public final class AclAuthorizer implements Authorizer {
                 Action.of(permission, image).flatMap(action -> action.decide(Subject.of(caller), index(image))));
     }
 
-    private static boolean isEnforced(Permission permission, SecurityMode mode) {
+    /** The mode {@code observe} protects what outlives it: users, ACLs, and the internal state by which a mirror changes them. */
+    private boolean isEnforced(Permission permission, SecurityMode mode) {
         return mode == SecurityMode.ENFORCE
-                || (mode == SecurityMode.OBSERVE && permission.resource() instanceof Resource.Security);
+                || (mode == SecurityMode.OBSERVE
+                        && (permission.resource() instanceof Resource.Security
+                                || Action.of(permission, images.get())
+                                        .filter(Action::isInternal)
+                                        .isPresent()));
     }
 
     private static boolean isAllowing(Optional<Acl> rule) {
@@ -239,10 +244,13 @@ public final class AclAuthorizer implements Authorizer {
             // The ACL would reveal a name that the caller may not see.
             remedy = "raftlog acl list";
         }
+        String unmatched = action.isInternal()
+                ? ": it is the state of mirrors, so only an ACL with its exact name allows that"
+                : ": no ACL allows it";
         return new Refusal(
                 ErrorCode.NOT_AUTHORIZED,
                 Names.printable(caller.principal()) + " lacks the permission " + AclTexts.word(action.operation())
-                        + " on " + resource + (rule.isPresent() ? ": an ACL denies it" : ": no ACL allows it"),
+                        + " on " + resource + (rule.isPresent() ? ": an ACL denies it" : unmatched),
                 remedy.startsWith("raftlog ")
                         ? (caller.isAnonymous() ? "log in, or ask" : "ask") + " an admin to run" + placeholder + ": "
                                 + remedy

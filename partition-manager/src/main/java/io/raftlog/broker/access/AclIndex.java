@@ -113,9 +113,21 @@ final class AclIndex {
         return find(subject, operation, type, name, PatternType.LITERAL);
     }
 
-    /** For a prefix, only the ACLs count that apply to all names with that prefix. */
+    /** Like {@link #find}, but a wildcard or a prefix can only deny. */
+    Optional<Acl> findByName(Subject subject, Operation operation, ResourceType type, String name) {
+        List<Rule> matching = matching(subject, type, name, PatternType.LITERAL);
+        matching.removeIf(rule ->
+                !rule.acl().denies() && (isWildcard(rule.acl()) || rule.acl().patternType() == PatternType.PREFIXED));
+        return deciding(matching, subject, operation);
+    }
+
     private Optional<Acl> find(
             Subject subject, Operation operation, ResourceType type, String name, PatternType pattern) {
+        return deciding(matching(subject, type, name, pattern), subject, operation);
+    }
+
+    /** For a prefix, only the ACLs count that apply to all names with that prefix. */
+    private List<Rule> matching(Subject subject, ResourceType type, String name, PatternType pattern) {
         List<Rule> matching = new ArrayList<>();
         for (Rules candidates : rulesOf(subject, type)) {
             if (pattern == PatternType.LITERAL) {
@@ -124,7 +136,7 @@ final class AclIndex {
             candidates.addPrefixesOf(name, matching);
             matching.addAll(candidates.wildcards);
         }
-        return deciding(matching, subject, operation);
+        return matching;
     }
 
     /** Returns an ACL that allows the operation on at least one resource of the type (KIP-679). */

@@ -2,6 +2,7 @@ package io.raftlog.broker.access;
 
 import io.raftlog.broker.access.AclIndex.Subject;
 import io.raftlog.broker.access.Permission.Resource;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.Acl;
 import io.raftlog.model.Acl.Operation;
@@ -69,7 +70,10 @@ record Action(Operation operation, ResourceType type, String name, Scope scope) 
     /** Returns the deciding ACL among those of the action's own resource type. */
     Optional<Acl> decideAlone(Subject subject, AclIndex acls) {
         return switch (scope) {
-            case ONE, RECORDS -> acls.find(subject, operation, type, name);
+            case ONE, RECORDS ->
+                isInternal()
+                        ? acls.findByName(subject, operation, type, name)
+                        : acls.find(subject, operation, type, name);
             case ANY -> acls.findForAny(subject, operation, type);
             case ALL -> acls.findForAll(subject, operation, type);
         };
@@ -77,6 +81,10 @@ record Action(Operation operation, ResourceType type, String name, Scope scope) 
 
     /** Returns the action on the cluster that includes this one. */
     Optional<Action> onCluster() {
+        if (isInternal()) {
+            // Whoever may alter the cluster could add the ACL anyway.
+            return Optional.of(of(Operation.ALTER, ResourceType.CLUSTER, ""));
+        }
         if (type == ResourceType.TOPIC
                 && scope == Scope.ONE
                 && (operation == Operation.CREATE || operation == Operation.DELETE)) {
@@ -85,6 +93,13 @@ record Action(Operation operation, ResourceType type, String name, Scope scope) 
         return scope == Scope.ANY && operation == Operation.WRITE
                 ? Optional.of(of(Operation.IDEMPOTENT_WRITE, ResourceType.CLUSTER, ""))
                 : Optional.empty();
+    }
+
+    /** Whether it reads or changes {@link InternalState}. Describing that needs nothing special, so that health includes it. */
+    boolean isInternal() {
+        return operation != Operation.DESCRIBE
+                && operation != Operation.DESCRIBE_CONFIGS
+                && InternalState.contains(type, name);
     }
 
     /** Whether a resource is named {@code *}. An ACL with that name would apply to all resources. */

@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import com.google.common.collect.Maps;
 import io.raftlog.broker.access.Audit;
 import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.cluster.MetadataAccess;
@@ -7,6 +8,7 @@ import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.config.TopicDefaultKeys;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.ReplicationQuota;
@@ -30,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 
@@ -99,10 +102,16 @@ public final class ConfigHandler {
             RequestException.throwIfPresent(Names.check("topic name", name));
             RequestException.throwIfPresent(TopicConfigs.check(delta.set(), 1));
         }
+        RegisteredTopic known = metadata.requireTopic(name, image);
+        // A tool that replaces all settings repeats the internal ones, or does not know them. Neither is a change.
+        Predicate<String> isChanged = key -> !change.replacesAll()
+                || !InternalState.TOPIC_CONFIGS.contains(key)
+                || (delta.set().containsKey(key)
+                        && !Objects.equals(delta.set().get(key), known.configs().get(key)));
         return AlterTopicRequest.newBuilder()
-                .setName(metadata.requireTopic(name, image).name())
-                .putAllSetConfigs(delta.set())
-                .addAllUnsetConfigs(delta.unset())
+                .setName(known.name())
+                .putAllSetConfigs(Maps.filterKeys(delta.set(), isChanged::test))
+                .addAllUnsetConfigs(delta.unset().stream().filter(isChanged).toList())
                 .setDryRun(validateOnly)
                 .build();
     }

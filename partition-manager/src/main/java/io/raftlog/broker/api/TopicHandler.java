@@ -1,13 +1,18 @@
 package io.raftlog.broker.api;
 
+import static io.raftlog.broker.access.Permission.Operation.WRITE;
+
+import com.google.common.collect.Sets;
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.Denials;
 import io.raftlog.broker.cluster.MetadataAccess;
 import io.raftlog.broker.cluster.liveness.PeerHealth;
 import io.raftlog.broker.config.NodeConfig.TopicDefaults;
 import io.raftlog.broker.config.RemoteSettings;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.TieringConfigs;
@@ -21,10 +26,12 @@ import io.raftlog.protocol.v1.AlterTopicResponse;
 import io.raftlog.protocol.v1.CreateTopicRequest;
 import io.raftlog.protocol.v1.CreateTopicResponse;
 import java.time.InstantSource;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -82,6 +89,10 @@ public final class TopicHandler {
     public CompletableFuture<CreateTopicResponse> create(
             Caller caller, CreateTopicRequest request, List<List<Integer>> assignments) {
         RequestException.throwIfPresent(checkHonoured(request.getConfigsMap()));
+        requireMirror(
+                caller,
+                "CreateTopic",
+                internal(request.getConfigsMap(), request.getConfigsMap().keySet()));
         UUID id = PartitionId.toTopicId(UUID.randomUUID());
         Command command = forPlacement(
                 caller,
@@ -113,6 +124,31 @@ public final class TopicHandler {
         });
     }
 
+    /** The internal settings among these keys, except for the mark of a restore in {@code configs}. */
+    private static Set<String> internal(Map<String, String> configs, Collection<String> keys) {
+        return Sets.filter(
+                InternalState.TOPIC_CONFIGS,
+                key -> keys.contains(key)
+                        && !(key.equals(TopicConfigs.MIRROR_SOURCE)
+                                && InternalState.isRestoreMark(configs.getOrDefault(key, ""))));
+    }
+
+    /** Throws if these internal settings change, and the caller may not run a mirror. */
+    private void requireMirror(Caller caller, String request, Set<String> changed) {
+        if (changed.isEmpty()) {
+            return;
+        }
+        Denials denials = authorizer.check(caller, request, List.of(WRITE.topic(InternalState.MIRROR_TOPIC)));
+        if (!denials.isEmpty()) {
+            Refusal denial = denials.first();
+            throw new RequestException(
+                    denial.code(),
+                    "only a mirror may change " + String.join(" and ", new TreeSet<>(changed)) + ", and "
+                            + denial.message(),
+                    "leave that to raftlog mirror; for the user of a mirror, " + denial.hint());
+        }
+    }
+
     /** Adds what the placement of new replicas needs, and only this node knows. */
     private Command forPlacement(Caller caller, Command topicChange) {
         List<Integer> silent = peers.get().stream()
@@ -127,6 +163,14 @@ public final class TopicHandler {
             Caller caller, AlterTopicRequest request, List<List<Integer>> assignments) {
         return metadata.topic(request.getName()).thenCompose(topic -> {
             RequestException.throwIfPresent(checkHonoured(request.getSetConfigsMap()));
+            requireMirror(
+                    caller,
+                    "AlterTopic",
+                    Sets.union(
+                            Sets.intersection(
+                                    InternalState.TOPIC_CONFIGS,
+                                    request.getSetConfigsMap().keySet()),
+                            internal(topic.configs(), request.getUnsetConfigsList())));
             Map<String, String> after = new HashMap<>(topic.configs());
             request.getUnsetConfigsList().forEach(after::remove);
             after.putAll(request.getSetConfigsMap());

@@ -3,6 +3,7 @@ package io.raftlog.broker.metrics;
 import io.micrometer.core.instrument.Tags;
 import io.raftlog.broker.api.GroupHandler;
 import io.raftlog.broker.runtime.Protos;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.MirrorLag;
@@ -23,7 +24,7 @@ final class MirrorMeters {
 
     static CompletableFuture<List<MirrorLag>> query(GroupHandler groups, MetadataImage image, long nowMs) {
         List<RegisteredTopic> mirrored = image.topics().values().stream()
-                .filter(topic -> !topic.mirrorSource().isEmpty())
+                .filter(topic -> !topic.mirrorSource().isEmpty() && !InternalState.isRestoreMark(topic.mirrorSource()))
                 .toList();
         if (mirrored.isEmpty()) {
             return CompletableFuture.completedFuture(List.of());

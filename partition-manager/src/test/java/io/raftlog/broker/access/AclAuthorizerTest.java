@@ -11,8 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftlog.broker.access.Permission.Resource;
 import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.metadata.v1.ChangeAccess;
 import io.raftlog.model.Acl;
+import io.raftlog.model.MirrorReport;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -27,7 +29,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class AclAuthorizerTest {
     private static final Caller PLAIN = Caller.anonymous(InetAddress.getLoopbackAddress(), "connection");
@@ -67,6 +72,33 @@ class AclAuthorizerTest {
                             .isEmpty())
                     .isTrue();
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"OBSERVE", "ENFORCE"})
+    void noWildcardOrPrefixReachesTheInternalState(SecurityMode inForce) {
+        mode = inForce;
+        add(Acls.of("all topic *"), Acls.of("all group *"), Acls.of("create cluster"), Acls.of("delete cluster"));
+        for (Acl.ResourceType type : List.of(Acl.ResourceType.TOPIC, Acl.ResourceType.GROUP)) {
+            for (String prefix : List.of("_", InternalState.MIRROR_TOPIC, MirrorReport.GROUP)) {
+                add(Acl.allow("shop", Acl.Operation.ALL, type, prefix, Acl.PatternType.PREFIXED));
+            }
+        }
+        List<Permission> all = Stream.of(
+                        new Permission.Resource.Topic(InternalState.MIRROR_TOPIC),
+                        new Permission.Resource.Records(new Permission.Resource.Topic(InternalState.MIRROR_TOPIC)),
+                        new Permission.Resource.Group(MirrorReport.GROUP),
+                        new Permission.Resource.OffsetReset(MirrorReport.GROUP))
+                .flatMap(resource -> resource.operations().stream().map(each -> new Permission(each, resource)))
+                .toList();
+
+        assertThat(all)
+                .filteredOn(permission -> authorizer.allows(SHOP, permission))
+                .map(permission -> permission.operation().name())
+                .containsOnly("DESCRIBE", "DESCRIBE_CONFIGS");
+
+        add(Acls.of("all topic " + InternalState.MIRROR_TOPIC), Acls.of("all group " + MirrorReport.GROUP));
+        assertThat(all).allMatch(permission -> authorizer.allows(SHOP, permission));
     }
 
     @Test

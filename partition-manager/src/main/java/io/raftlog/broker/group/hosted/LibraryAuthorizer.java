@@ -4,6 +4,7 @@ import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
 
 import io.raftlog.broker.access.Authorizer;
 import io.raftlog.broker.access.Caller;
+import io.raftlog.metadata.InternalState;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -21,7 +22,7 @@ import org.apache.kafka.server.authorizer.AuthorizerServerInfo;
 
 /**
  * The node's {@link Authorizer} as a plugin of the Kafka library. The library asks only which of the topics that match a
- * subscription's pattern a member may describe. Without the plugin, a pattern would reveal all topics.
+ * subscription's pattern a member may describe. Without the plugin, a pattern would reveal all topics. No pattern matches an internal topic.
  *
  * <p>Thread-safe.
  */
@@ -37,6 +38,7 @@ record LibraryAuthorizer(Authorizer authorizer) implements org.apache.kafka.serv
     private boolean allows(Caller caller, Action action) {
         return action.operation() == AclOperation.DESCRIBE
                 && action.resourcePattern().resourceType() == ResourceType.TOPIC
+                && !InternalState.isTopic(action.resourcePattern().name())
                 && authorizer.allows(
                         caller, DESCRIBE.topic(action.resourcePattern().name()));
     }

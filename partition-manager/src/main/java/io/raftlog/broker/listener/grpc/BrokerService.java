@@ -28,6 +28,7 @@ import io.raftlog.broker.cluster.OffsetPosition;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.common.Futures;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult.Appended;
 import io.raftlog.partition.Isolation;
@@ -129,7 +130,8 @@ final class BrokerService {
         endpoints.unary(BrokerGrpc.getAppendCopiesMethod(), BrokerService::copyPermissions, service::appendCopies);
         endpoints.unary(
                 BrokerGrpc.getTruncateCopyMethod(),
-                request -> List.of(
+                request -> onCopy(
+                        request.getSource(),
                         ALTER.topic(topicId(request.getPartition())),
                         DELETE.records(new Resource.TopicId(topicId(request.getPartition())))),
                 (caller, request) -> handlers.produce()
@@ -177,8 +179,21 @@ final class BrokerService {
     private static List<Permission> copyPermissions(AppendCopiesRequest request) {
         UUID topic = topicId(request.getPartition());
         return request.getLogStartOffset() > 0
-                ? List.of(WRITE.topic(topic), ALTER.topic(topic), DELETE.records(new Resource.TopicId(topic)))
-                : List.of(WRITE.topic(topic), ALTER.topic(topic));
+                ? onCopy(
+                        request.getSource(),
+                        WRITE.topic(topic),
+                        ALTER.topic(topic),
+                        DELETE.records(new Resource.TopicId(topic)))
+                : onCopy(request.getSource(), WRITE.topic(topic), ALTER.topic(topic));
+    }
+
+    /** Only a mirror may change a mirrored topic: a partition that differs from its source holds back the moments of all topics. */
+    private static List<Permission> onCopy(String source, Permission... onTopic) {
+        List<Permission> permissions = new ArrayList<>(List.of(onTopic));
+        if (!InternalState.isRestoreMark(source)) {
+            permissions.add(WRITE.topic(InternalState.MIRROR_TOPIC));
+        }
+        return permissions;
     }
 
     /**

@@ -7,6 +7,7 @@ import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.api.TopicCreation;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Broker;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Layout;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredNode;
 import io.raftlog.metadata.RegisteredTopic;
@@ -230,6 +231,7 @@ final class MetadataRequests {
         return new MetadataResponseTopic()
                 .setName(topic.name())
                 .setTopicId(KafkaBackend.uuid(topic.id()))
+                .setIsInternal(InternalState.isTopic(topic.name()))
                 .setPartitions(partitions);
     }
 

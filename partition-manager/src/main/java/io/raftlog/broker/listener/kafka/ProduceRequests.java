@@ -7,6 +7,7 @@ import io.raftlog.broker.api.AppendOrder;
 import io.raftlog.broker.api.ProduceRound;
 import io.raftlog.broker.cluster.liveness.LeaderAndEpoch;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.AppendResult.Appended;
 import io.raftlog.protocol.ErrorCode;
@@ -150,10 +151,13 @@ final class ProduceRequests {
                         .flatMap(topic -> topic.partitionData().stream())
                         .anyMatch(partition -> isTransactional(batch(partition)));
         for (TopicProduceData topic : request.data().topicData()) {
-            Errors ofTopic = lacksTransactionalId
-                    ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-                    : access.check(
-                            WRITE, backend.topicName(topic.name(), topic.topicId(), request.version() >= HAS_TOPIC_ID));
+            Optional<String> name = backend.topicName(topic.name(), topic.topicId(), request.version() >= HAS_TOPIC_ID);
+            Errors ofTopic =
+                    lacksTransactionalId ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED : access.check(WRITE, name);
+            if (ofTopic == Errors.NONE && name.filter(InternalState::isTopic).isPresent()) {
+                // Kafka refuses the producers of its internal topics in the same way, whatever their ACLs.
+                ofTopic = Errors.INVALID_TOPIC_EXCEPTION;
+            }
             for (PartitionProduceData partition : topic.partitionData()) {
                 var response = new PartitionProduceResponse()
                         .setIndex(partition.index())

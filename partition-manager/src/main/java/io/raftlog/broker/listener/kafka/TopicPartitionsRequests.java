@@ -4,6 +4,7 @@ import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
 
 import io.raftlog.broker.access.Permission;
 import io.raftlog.broker.listener.kafka.KafkaBackend.Layout;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.RegisteredTopic;
 import java.util.ArrayList;
@@ -88,7 +89,7 @@ final class TopicPartitionsRequests {
             }
             var described = new DescribeTopicPartitionsResponseTopic()
                     .setName(name)
-                    .setIsInternal(Topic.isInternal(name))
+                    .setIsInternal(Topic.isInternal(name) || InternalState.isTopic(name))
                     .setTopicAuthorizedOperations(access.operations(true, new Permission.Resource.Topic(name)));
             response.topics().add(described);
             RegisteredTopic topic = image.topic(name).orElse(null);
