@@ -37,7 +37,7 @@ class MetadataReplayTest {
             MetadataSnapshotCodec.decode  4  a damaged snapshot
             PartitionAssignment.<init>    2  a damaged snapshot
             Topics.of                     2  a damaged snapshot
-            Names.shellWord               3  the text of a hint
+            Names.shellWord               4  the text of a hint
             Quota.<init>                  1  null comes only from JSON
             MetadataState.deleteTopic     1  the topic is gone after every deletion
             Reassignment.involves         1  its callers know that the node is not only outgoing

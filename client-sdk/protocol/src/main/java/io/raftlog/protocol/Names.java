@@ -1,12 +1,15 @@
 package io.raftlog.protocol;
 
 import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Validates names and ids by Kafka's rules, and escapes them for display. A topic name may contain only ASCII letters,
+ * Validates names and ids by Kafka's rules, and writes them where they could be taken for syntax. A topic name may contain only ASCII letters,
  * digits, dots, underscores and hyphens. The id of a group, a member, a client or a transactional producer is any text
  * that Kafka's protocol can carry.
  */
@@ -21,7 +24,14 @@ public final class Names {
     /**
      * Characters that move the cursor, start a new line or a terminal escape sequence, or reverse the text direction.
      */
-    private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\u202a-\\u202e\\u2066-\\u2069]");
+    private static final Pattern CONTROL =
+            Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\u061c\\u200e\\u200f\\u202a-\\u202e\\u2066-\\u2069]");
+
+    /** A line feed that neither ends the text nor begins a line of a stack trace. */
+    private static final Pattern CONTINUATION = Pattern.compile("\n(?!\t|Caused by: |\\z)");
+
+    /** It leaves room for a suffix in the 255 bytes of a file name. A leading dot would hide the file. */
+    private static final Pattern FILE_NAME = Pattern.compile("[\\w@][\\w.@-]{0,199}");
 
     private static final Pattern SHELL_WORD = Pattern.compile("[\\w.:/@%+,-]+");
     private static final Pattern PATTERN = Pattern.compile(RULE);
@@ -65,7 +75,8 @@ public final class Names {
     public static String printable(String name) {
         String shown = name.length() <= MAX_PRINTED_LENGTH
                 ? name
-                : name.substring(0, MAX_PRINTED_LENGTH) + "… (" + name.length() + " characters)";
+                : name.substring(0, name.offsetByCodePoints(0, name.codePointCount(0, MAX_PRINTED_LENGTH))) + "… ("
+                        + name.length() + " characters)";
         return escaped(shown);
     }
 
@@ -77,6 +88,17 @@ public final class Names {
         return CONTROL.matcher(text)
                 .replaceAll(
                         found -> Matcher.quoteReplacement(escaped(found.group().charAt(0))));
+    }
+
+    /**
+     * Like {@link #escaped}, for a log event or a stack trace. It keeps tabs and line feeds, and indents what follows a
+     * line feed, so that no part of the text passes for the next event.
+     */
+    public static String escapedLines(String text) {
+        return CONTROL.matcher(CONTINUATION.matcher(text).replaceAll("\n    "))
+                .replaceAll(found -> "\t\n".contains(found.group())
+                        ? found.group()
+                        : Matcher.quoteReplacement(escaped(found.group().charAt(0))));
     }
 
     /** Escapes the control characters that are legal in a JSON string but that a terminal may interpret. */
@@ -101,13 +123,62 @@ public final class Names {
         };
     }
 
-    /** Quotes the text as a single shell word, for a command that the user may copy and run. */
+    /**
+     * Quotes the text as a single shell word, for a command that the user may copy and run. A command of {@code raftlog}
+     * needs {@link ShellCommand}, which also handles a leading hyphen.
+     *
+     * <p>No quote and no backslash stands for itself between the quotes, because shells disagree on them there. So a shell
+     * without {@code $'..'}, such as dash, gets a wrong word for control characters, but runs nothing.
+     */
     public static String shellWord(String text) {
         if (SHELL_WORD.matcher(text).matches()) {
             return text;
         }
-        return CONTROL.matcher(text).find()
-                ? "$'" + escaped(text.replace("\\", "\\\\").replace("'", "\\'")) + "'"
-                : "'" + text.replace("'", "'\\''") + "'";
+        if (!CONTROL.matcher(text).find()) {
+            return "'" + text.replaceAll("['\\\\]", "'\\\\$0'") + "'";
+        }
+        // A shell ends the word at NUL, and the rest may be the name of something else. raftlog refuses U+FFFD.
+        String word = text.replace('\0', '\uFFFD').replace("\\", "\\x5c").replace("'", "\\x27");
+        return "$'" + CONTROL.matcher(word).replaceAll(found -> Matcher.quoteReplacement(shellEscape(found.group())))
+                + "'";
+    }
+
+    /** Unlike the escape of a code point, that of a byte means the same in every locale and every version of bash. */
+    private static String shellEscape(String control) {
+        byte[] bytes = control.getBytes(StandardCharsets.UTF_8);
+        return bytes.length == 1
+                ? escaped(control)
+                : HexFormat.of().withPrefix("\\x").formatHex(bytes);
+    }
+
+    /**
+     * Returns the stem of a file name, of at most 200 ASCII characters. An ordinary name is its own stem. Any other gets a
+     * plus sign and a hash, so that no two names share a file.
+     */
+    public static String fileName(String name) {
+        if (FILE_NAME.matcher(name).matches()) {
+            return name;
+        }
+        String readable =
+                name.substring(0, Math.min(name.length(), MAX_PRINTED_LENGTH)).replaceAll("^[.-]|[^\\w.@-]", "_");
+        try {
+            byte[] hash = MessageDigest.getInstance("SHA-256").digest(name.getBytes(StandardCharsets.UTF_8));
+            return readable + "+" + HexFormat.of().formatHex(hash, 0, 16);
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every JDK has SHA-256", e);
+        }
+    }
+
+    /** Escapes a value of a properties file. The result is one line of ASCII, so it can be read in any encoding. */
+    public static String propertyValue(String text) {
+        var escaped = new StringBuilder(text.startsWith(" ") ? "\\" : "");
+        text.chars()
+                .forEach(each -> escaped.append(
+                        switch (each) {
+                            case '\\' -> "\\\\";
+                            case '\n' -> "\\n";
+                            default -> each < ' ' || each > '~' ? "\\u%04x".formatted(each) : Character.toString(each);
+                        }));
+        return escaped.toString();
     }
 }

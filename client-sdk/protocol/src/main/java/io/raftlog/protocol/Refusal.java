@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * Why a request was refused: an error code, a message that names the offending value and the violated rule, and a hint
- * on what to do next.
+ * on what to do next. Control characters in both are escaped, because they quote names that clients choose.
  *
  * <p>Immutable.
  *
@@ -13,6 +13,8 @@ import java.util.List;
  */
 public record Refusal(ErrorCode code, String message, String hint, List<RecordError> recordErrors) {
     public Refusal {
+        message = Names.escaped(message);
+        hint = Names.escaped(hint);
         recordErrors = List.copyOf(recordErrors);
     }
 

@@ -2,6 +2,7 @@ package io.raftlog.broker.halt;
 
 import io.raftlog.format.Format;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,13 +58,14 @@ public final class CrashLoopGuard {
                 "node " + last.nodeId() + " has stopped itself " + MAX_HALTS + " times within "
                         + Math.max(1, apart.toMinutes()) + " min for the same reason: "
                         + last.reason() + ": " + last.cause(),
-                last.hint() + "\nonce that is repaired, allow it to start:  rm " + file));
+                last.hint() + "; once that is repaired, allow it to start:  rm " + Names.shellWord(file.toString())));
     }
 
     private static Refusal inapplicable(HaltNote note, Path file) {
         return new Refusal(
                 note.code(),
                 note.message() + "; it would do so again",
-                note.hint() + "\nonce a version is installed that can apply it, allow it to start:  rm " + file);
+                note.hint() + "; once a version is installed that can apply it, allow it to start:  rm "
+                        + Names.shellWord(file.toString()));
     }
 }

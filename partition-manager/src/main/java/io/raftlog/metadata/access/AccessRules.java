@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -41,6 +42,9 @@ public final class AccessRules {
 
     /** In an ACL these names mean every user, and a caller without a login. */
     public static final Set<String> RESERVED_USERS = Set.of(Acl.WILDCARD, "ANONYMOUS");
+
+    /** Apply decides by this set, so it cannot grow with the one that {@link Names} escapes. */
+    private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}\\u202a-\\u202e\\u2066-\\u2069]");
 
     private AccessRules() {}
 
@@ -181,7 +185,7 @@ public final class AccessRules {
             return Optional.of(Refusal.of(
                     code, "the " + what + " \"" + Names.printable(text) + "\" has more than " + maxBytes + " bytes"));
         }
-        return Names.escaped(text).equals(text)
+        return !CONTROL.matcher(text).find()
                 ? Optional.empty()
                 : Optional.of(Refusal.of(
                         code, "the " + what + " \"" + Names.printable(text) + "\" contains a control character"));
