@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -34,6 +35,9 @@ final class GroupMeters {
     private static final long MAX_LAGS = HeapShare.BASE.bytes() / 4 / (2 << 10);
 
     private static final int LABEL_PREFIX_LENGTH = 200;
+
+    /** The shipped alerts recognize such a label too. */
+    private static final Pattern SHORTENED = Pattern.compile("(?s).{" + LABEL_PREFIX_LENGTH + "}\\.{3}[0-9a-f-]{36}");
 
     private final Gauges gauges;
     private final MeterRegistry registry;
@@ -129,10 +133,11 @@ final class GroupMeters {
 
     /**
      * A long id is shortened to a prefix and a hash, because every series repeats the group id, which can be up to 32
-     * KiB long.
+     * KiB long. So is an id that looks like the result, or one group could take the label of another.
      */
     private static String label(String groupId) {
         return groupId.codePointCount(0, groupId.length()) <= Names.MAX_LENGTH
+                        && !SHORTENED.matcher(groupId).matches()
                 ? groupId
                 : groupId.substring(0, groupId.offsetByCodePoints(0, LABEL_PREFIX_LENGTH)) + "..."
                         + UUID.nameUUIDFromBytes(groupId.getBytes(StandardCharsets.UTF_8));

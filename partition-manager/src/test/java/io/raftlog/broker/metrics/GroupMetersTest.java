@@ -31,6 +31,19 @@ class GroupMetersTest {
     }
 
     @Test
+    void noGroupCanTakeTheLabelOfAnother() {
+        var registry = new SimpleMeterRegistry();
+        var meters = new GroupMeters(new Gauges(registry), registry);
+        GroupReport shortened = report("g".repeat(300), 0);
+        meters.update(List.of(shortened));
+        String label = registry.get("raftlog.group.active").gauge().getId().getTag("group");
+
+        meters.update(List.of(shortened, report(label, 0)));
+
+        assertThat(registry.get("raftlog.group.active").gauges()).hasSize(2);
+    }
+
+    @Test
     void onlyTheGroupsThatRebalancedLastHaveCounters() {
         var registry = new SimpleMeterRegistry();
 

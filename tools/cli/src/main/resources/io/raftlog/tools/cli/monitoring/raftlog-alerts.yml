@@ -1,5 +1,6 @@
 # Alerts for raftlog. Prometheus must scrape the HTTP port (http.listen) of every node in a job named raftlog.
 # The annotation "run" names the command that explains the alert. The rules depend on their order.
+# Clients choose group ids and holders, so a summary replaces their control characters, and a command quotes them.
 groups:
 - name: raftlog
   rules:
@@ -106,7 +107,7 @@ groups:
     expr: max without (metric) (raftlog:node{metric="budget_pressure"}) > 0.8
     for: 1m
     labels: {severity: warning}
-    annotations: {summary: "node {{ $labels.node }} is running out of {{ $labels.budget }}{{ range printf `raftlog_budget_pressure{cluster=%q, node=%q, budget=%q, holder=~'.+'}` $labels.cluster $labels.node $labels.budget | query }}; {{ .Labels.holder }} holds most{{ end }}", run: "raftlog cluster health"}
+    annotations: {summary: "node {{ $labels.node }} is running out of {{ $labels.budget }}{{ range printf `raftlog_budget_pressure{cluster=%q, node=%q, budget=%q, holder=~'.+'}` $labels.cluster $labels.node $labels.budget | query }}; {{ .Labels.holder | reReplaceAll `[\\pC\\p{Zl}\\p{Zp}]` `?` }} holds most{{ end }}", run: "raftlog cluster health"}
   # Any burst fills the memory for requests in flight, so only a lasting shortage is an alert.
   - alert: RaftlogHeapShareFull
     expr: raftlog_budget_used_bytes{budget=~"requests|responses|peer_frames|recompression|proposals"} / raftlog_budget_limit_bytes > 0.9
@@ -122,7 +123,18 @@ groups:
       unless on (cluster, group, topic) sum by (cluster, group, topic) (raftlog:cluster{metric="queue_records", state=~"waiting|in_flight"}) == 0
     for: 10m
     labels: {severity: warning}
-    annotations: {summary: "{{ $labels.group }} is {{ $value }} s behind on {{ $labels.topic }}", run: "raftlog group describe {{ $labels.group }}"}
+    annotations:
+      summary: "{{ $labels.group | reReplaceAll `[\\pC\\p{Zl}\\p{Zp}]` `?` }} is {{ $value }} s behind on {{ $labels.topic }}"
+      # The id is one word of the shell, and no option. The label of a very long id ends in a hash, and names no group.
+      run: &describe |-
+        {{ $id := $labels.group -}}
+        {{ if match `(?s)^.{200}\.{3}[0-9a-f-]{36}$` $id }}raftlog group lag
+        {{- else }}raftlog group describe {{ if match `^-` $id }}-- {{ end }}
+          {{- if match `^[\w.:/@%+,-]+$` $id }}{{ $id }}
+          {{- else if match `[\pC\p{Zl}\p{Zp}]` $id }}$'{{ $id | reReplaceAll `\x00` "\ufffd" | printf `%x` | reReplaceAll `..` `\x$0` }}'
+          {{- else }}'{{ $id | reReplaceAll `['\\]` `'\$0'` }}'
+          {{- end }}
+        {{- end }}
   # The time lag ends at the newest record, so it does not grow in a quiet topic. That of a queue does. If the oldest record
   # cannot be read, its offset is not reported, and a constant lag stands for it.
   - alert: RaftlogGroupStalled
@@ -135,27 +147,27 @@ groups:
       unless on (cluster, group, topic) raftlog:cluster{metric=~"queue_.+"}
     for: 15m
     labels: {severity: warning}
-    annotations: {summary: "{{ $labels.group }} makes no progress in {{ $labels.topic }}, where {{ printf `%.0f` $value }} records wait", run: "raftlog group describe {{ $labels.group }}"}
+    annotations: {summary: "{{ $labels.group | reReplaceAll `[\\pC\\p{Zl}\\p{Zp}]` `?` }} makes no progress in {{ $labels.topic }}, where {{ printf `%.0f` $value }} records wait", run: *describe}
   # It begins when a record dies, and lasts until none is dead.
   - alert: RaftlogQueueHasDeadRecords
     expr: >-
       sum by (cluster, group) (raftlog:cluster{metric="queue_records", state="dead"}) > 0
       and on (cluster, group) (max_over_time(raftlog:queue_growth{state="dead"}[30m]) > 0 or ALERTS{alertname="RaftlogQueueHasDeadRecords", alertstate="firing"})
     labels: {severity: warning}
-    annotations: {summary: "records of the queue {{ $labels.group }} have died", run: "raftlog group describe {{ $labels.group }}"}
+    annotations: {summary: "records of the queue {{ $labels.group | reReplaceAll `[\\pC\\p{Zl}\\p{Zp}]` `?` }} have died", run: *describe}
   - alert: RaftlogQueueNearsRetention
     expr: max by (cluster, group, topic) (raftlog:cluster{metric="queue_retention_ratio"}) >= 0.75
     labels: {severity: critical}
-    annotations: {summary: "retention will delete records of {{ $labels.topic }} that are unfinished or dead in the queue {{ $labels.group }}", run: "raftlog group describe {{ $labels.group }}"}
+    annotations: {summary: "retention will delete records of {{ $labels.topic }} that are unfinished or dead in the queue {{ $labels.group | reReplaceAll `[\\pC\\p{Zl}\\p{Zp}]` `?` }}", run: *describe}
   - alert: RaftlogQueueAtLimit
     expr: max by (cluster, group, topic) (raftlog:cluster{metric="queue_limited"}) > 0
     for: 15m
     labels: {severity: warning}
-    annotations: {summary: "a limit holds back records of {{ $labels.topic }} in the queue {{ $labels.group }}", run: "raftlog group describe {{ $labels.group }}"}
+    annotations: {summary: "a limit holds back records of {{ $labels.topic }} in the queue {{ $labels.group | reReplaceAll `[\\pC\\p{Zl}\\p{Zp}]` `?` }}", run: *describe}
   - alert: RaftlogQueueLosesRecords
     expr: max by (cluster, group, topic) (max_over_time(raftlog:queue_growth{metric="queue_deleted_records"}[30m])) > 0
     labels: {severity: critical}
-    annotations: {summary: "records of {{ $labels.topic }} were deleted before the queue {{ $labels.group }} had finished them", run: "raftlog group describe {{ $labels.group }}"}
+    annotations: {summary: "records of {{ $labels.topic }} were deleted before the queue {{ $labels.group | reReplaceAll `[\\pC\\p{Zl}\\p{Zp}]` `?` }} had finished them", run: *describe}
   # The lag also grows while no mirror runs, and while the source is down.
   - alert: RaftlogMirrorFallsBehind
     expr: max by (cluster, topic) (raftlog:cluster{metric="mirror_lag_seconds"}) > 60
