@@ -4,6 +4,7 @@ import com.google.common.hash.HashCode;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.Names;
 import io.raftlog.record.Record;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.format.LineFormat;
@@ -90,11 +91,8 @@ public final class TailFile implements AutoCloseable {
                 file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     }
 
-    /** A topic's name may be almost as long as that of a file. */
     private static String stemOf(TopicPartition name) {
-        String topic = name.topic();
-        return (topic.length() <= 200 ? topic : topic.substring(0, 190) + Integer.toHexString(topic.hashCode())) + "-"
-                + name.partition();
+        return Names.fileName(name.topic()) + "-" + name.partition();
     }
 
     /** Forces a file, and its name in its directory, which may be new too. */

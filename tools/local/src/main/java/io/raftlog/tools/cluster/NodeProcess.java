@@ -5,6 +5,7 @@ import io.raftlog.broker.config.RemoteSettings;
 import io.raftlog.broker.config.TlsSettings;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -181,7 +182,7 @@ final class NodeProcess {
                 .sorted()
                 .forEach(key -> text.append(key)
                         .append('=')
-                        .append(properties.getProperty(key).replace("\\", "\\\\"))
+                        .append(Names.propertyValue(properties.getProperty(key)))
                         .append('\n'));
         OwnerOnly.write(file, text.toString());
     }

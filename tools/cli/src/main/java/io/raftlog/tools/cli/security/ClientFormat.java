@@ -40,8 +40,7 @@ enum ClientFormat {
         String body = switch (this) {
             case JAVA -> properties("", Map.of("bootstrap.servers", joined)) + properties("", login.settings());
             case SPRING -> spring(joined, login);
-            case LIBRDKAFKA ->
-                librdkafka(joined, login, directory.resolve(UserCertificate.fileName(clusterId)), others);
+            case LIBRDKAFKA -> librdkafka(clusterId, joined, login, directory, others);
             case PYTHON -> python(servers, login);
             case KAFKAJS -> kafkajs(servers, login);
             case RAFTLOG -> properties("", profile(clusterId, joined, login).settings());
@@ -74,36 +73,25 @@ enum ClientFormat {
     static String properties(String prefix, Map<?, String> settings) {
         var text = new StringBuilder();
         settings.forEach((key, value) -> text.append(prefix + key + "="
-                + Stream.of(value.split("(?<=\n)")).map(ClientFormat::escaped).collect(Collectors.joining("\\\n  "))
+                + Stream.of(value.split("(?<=\n)")).map(Names::propertyValue).collect(Collectors.joining("\\\n  "))
                 + "\n"));
         return text.toString();
     }
 
-    private static String escaped(String line) {
-        var escaped = new StringBuilder(line.startsWith(" ") ? "\\" : "");
-        line.chars()
-                .forEach(each -> escaped.append(
-                        switch (each) {
-                            case '\\' -> "\\\\";
-                            case '\n' -> "\\n";
-                            default -> each < ' ' || each > '~' ? "\\u%04x".formatted(each) : Character.toString(each);
-                        }));
-        return escaped.toString();
-    }
-
     /** A value in librdkafka's files is one line, and cannot be escaped. PEM text therefore goes into other files. */
-    private static String librdkafka(String servers, ClientLogin login, Path stem, Map<Path, String> files) {
+    private static String librdkafka(
+            String clusterId, String servers, ClientLogin login, Path directory, Map<Path, String> files) {
         List<String> lines = new ArrayList<>(List.of("bootstrap.servers=" + servers));
         lines.add("security.protocol=" + login.protocol());
         // Versions before 2.0 do not verify the host name by default.
         lines.add("ssl.endpoint.identification.algorithm=https");
         login.authorities().ifPresent(pem -> {
-            Path file = Path.of(stem + ".ca.pem");
+            Path file = directory.resolve(Names.fileName(clusterId) + ".ca.pem");
             files.put(file, pem);
             lines.add("ssl.ca.location=" + file);
         });
         login.certificate().ifPresent(certificate -> {
-            Path file = Path.of(stem + "-" + UserCertificate.fileName(login.user()) + ".pem");
+            Path file = directory.resolve(Names.fileName(clusterId + "-" + login.user()) + ".pem");
             files.put(file, certificate.chainPem() + certificate.keyPem());
             lines.addAll(List.of("ssl.certificate.location=" + file, "ssl.key.location=" + file));
         });

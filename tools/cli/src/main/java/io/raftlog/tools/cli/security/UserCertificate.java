@@ -2,6 +2,7 @@ package io.raftlog.tools.cli.security;
 
 import io.raftlog.client.Profile;
 import io.raftlog.client.admin.UserListing;
+import io.raftlog.protocol.Names;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
@@ -41,7 +42,7 @@ final class UserCertificate extends Subcommand {
     @Override
     protected ExitCode run() throws Exception {
         UserListing user = UserCommand.find(this, name);
-        Path file = stdio().directory().resolve(to == null ? Path.of(fileName(name) + ".pem") : to);
+        Path file = stdio().directory().resolve(to == null ? Path.of(Names.fileName(name) + ".pem") : to);
         if (to == null && Files.exists(file)) {
             throw CommandFailure.usage(file + " exists", "to replace it, name it:  --to " + file.getFileName());
         }
@@ -64,10 +65,5 @@ final class UserCertificate extends Subcommand {
                         alternatives));
         return ClientLogins.authority(Path.of(file))
                 .issueUser(user.name(), user.certificateTag(), lifetime, Instant.now());
-    }
-
-    /** Replaces the characters that could lead out of a directory, or that would need quoting. */
-    static String fileName(String name) {
-        return name.replaceAll("[^\\w.@-]", "_");
     }
 }

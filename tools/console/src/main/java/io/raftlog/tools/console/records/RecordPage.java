@@ -134,7 +134,7 @@ public record RecordPage(
         if (bytes == null) {
             throw CommandFailure.of(ErrorCode.NOT_FOUND, "the record has no " + part);
         }
-        String name = record.topic() + "-" + record.partition() + "-" + record.offset() + "." + part;
+        String name = Names.fileName(record.topic()) + "-" + record.partition() + "-" + record.offset() + "." + part;
         return new Response.Streamed(
                 "application/octet-stream",
                 Map.of("Content-Disposition", "attachment; filename=\"" + name + "\""),
