@@ -1,11 +1,11 @@
 <!-- Logging for commands, which is silent unless there is a problem. The option -v lowers the level. -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
+  <conversionRule conversionWord="escaped" class="io.raftlog.tools.cli.EscapedConverter"/>
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
-      <!-- Messages quote ids that other clients choose, so the pattern keeps an id from controlling the terminal. -->
-      <pattern>%level %logger{0}: %replace(%msg%n%ex{short}){'[\p{Cc}\u202a-\u202e\u2066-\u2069&amp;&amp;[^\n\t]]','?'}%nopex</pattern>
+      <pattern>%level %logger{0}: %escaped(%msg){}%n%escaped(%ex{short}){}%nopex</pattern>
     </encoder>
   </appender>
   <!-- Libraries log only errors, because commands report failures themselves. -->

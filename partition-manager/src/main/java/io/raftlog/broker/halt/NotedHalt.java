@@ -1,6 +1,7 @@
 package io.raftlog.broker.halt;
 
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.protocol.Names;
 import io.raftlog.raft.FailStop;
 import java.io.IOException;
 import java.util.UUID;
@@ -51,7 +52,7 @@ public final class NotedHalt implements FailStop {
     }
 
     private void record(@Nullable UUID group, String reason, Throwable cause) {
-        System.err.println("raftlog: this node stops: " + reason + ": " + cause);
+        System.err.println(Names.escaped("raftlog: this node stops: " + reason + ": " + cause));
         try {
             HaltNote note = notes.write(group, reason, cause);
             System.err.println("raftlog: " + note.hint());

@@ -13,8 +13,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,8 +47,6 @@ public final class NodeLogEncoder extends EncoderBase<ILoggingEvent> {
             "io.raftlog.raft.transport.",
             "org.apache.ratis.client.",
             "org.apache.ratis.server.RaftServer");
-
-    private static final String INDENT = "    ";
 
     /** The token bucket of one source of events. */
     private static final class Bucket {
@@ -148,28 +144,11 @@ public final class NodeLogEncoder extends EncoderBase<ILoggingEvent> {
         if (json != null) {
             return Names.escapedJson(new String(json.encode(event), StandardCharsets.UTF_8));
         }
-        var text = new StringBuilder(Names.escaped(prefix.doLayout(event)));
-        String indent = "";
-        for (String line : String.valueOf(event.getFormattedMessage()).split("\n", -1)) {
-            text.append(indent).append(escapedExceptTabs(line)).append('\n');
-            indent = INDENT;
-        }
-        if (event.getThrowableProxy() != null) {
-            indent = "";
-            for (String line :
-                    ThrowableProxyUtil.asString(event.getThrowableProxy()).split("\n", 0)) {
-                boolean ofTrace = line.startsWith("\t") || line.startsWith("Caused by: ");
-                text.append(ofTrace ? "" : indent)
-                        .append(escapedExceptTabs(line))
-                        .append('\n');
-                indent = INDENT;
-            }
-        }
-        return text.toString();
-    }
-
-    private static String escapedExceptTabs(String line) {
-        return Stream.of(line.split("\t", -1)).map(Names::escaped).collect(Collectors.joining("\t"));
+        String text = Names.escaped(prefix.doLayout(event))
+                + Names.escapedLines(String.valueOf(event.getFormattedMessage())) + "\n";
+        return event.getThrowableProxy() == null
+                ? text
+                : text + Names.escapedLines(ThrowableProxyUtil.asString(event.getThrowableProxy()));
     }
 
     @Override

@@ -56,12 +56,16 @@ final class KafkaErrors {
 
     /**
      * Shortens a long message by leaving out its middle. A message may quote a caller's value, and must still fit into
-     * a protocol string.
+     * a protocol string. It rather ends before a command, because the halves of a quoted word may not be quoted alike.
      */
     static String abbreviate(String message) {
         int half = MAX_MESSAGE_CHARS / 2;
-        return message.length() <= MAX_MESSAGE_CHARS
-                ? message
+        if (message.length() <= MAX_MESSAGE_CHARS) {
+            return message;
+        }
+        int command = message.substring(0, half).indexOf("raftlog ");
+        return command >= 0
+                ? message.substring(0, command) + "..."
                 : message.substring(0, half) + "..." + message.substring(message.length() - half);
     }
 

@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli;
 
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.format.LogPosition;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -105,6 +106,8 @@ public final class Main {
         line.getCommandSpec().preprocessor((arguments, command, option, info) -> {
             // Otherwise picocli takes a value like -v for a forgotten one, even in --group=-v.
             line.setAllowOptionsAsOptionParameters(arguments.stream().anyMatch(ATTACHED_HYPHEN.asPredicate()));
+            // Likewise for --group=--. No argument can be NUL.
+            line.setEndOfOptionsDelimiter(arguments.contains("--") ? "--" : "\0");
             return false;
         });
         boolean colour = stdio.terminals().contains("out")
@@ -127,7 +130,7 @@ public final class Main {
             failure.getCommandLine().usage(stdio.err());
             return ExitCode.USAGE.number();
         }
-        stdio.err().println("raftlog: " + failure.getMessage());
+        stdio.err().println("raftlog: " + Names.escaped(String.valueOf(failure.getMessage())));
         List<String> suggestions =
                 failure instanceof UnmatchedArgumentException unmatched ? unmatched.getSuggestions() : List.of();
         if (!suggestions.isEmpty()) {
@@ -159,7 +162,9 @@ public final class Main {
             stdio.err().println(report.json());
         }
         if (root.global().verbosity.length > 0) {
-            failure.printStackTrace(stdio.err());
+            var trace = new StringWriter();
+            failure.printStackTrace(new PrintWriter(trace));
+            stdio.err().println(Names.escapedLines(trace.toString().stripTrailing()));
         }
         return report.exitCode().number();
     }

@@ -1,7 +1,6 @@
 package io.raftlog.tools.mirror;
 
 import io.raftlog.client.error.RefusedException;
-import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.output.CommandFailure;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -43,7 +42,7 @@ public final class Refusals {
             if (e.code().retriable()) {
                 throw e; // The cluster is unavailable, so every further step would time out too.
             }
-            add(part + ": " + e.code().label() + " " + Names.escaped(e.reason()), Names.escaped(e.hint()));
+            add(part + ": " + e.code().label() + " " + e.reason(), e.hint());
             return Optional.empty();
         }
     }

@@ -10,7 +10,7 @@ import java.util.List;
 
 /**
  * A printable error report. The first line has the error code and the message, and the advice follows on indented
- * lines.
+ * lines. Control characters are escaped, so a quoted name cannot add advice of its own.
  *
  * <p>Immutable.
  *
@@ -19,7 +19,8 @@ import java.util.List;
  */
 public record ErrorReport(ExitCode exitCode, String code, String message, List<String> advice) {
     public ErrorReport {
-        advice = List.copyOf(advice);
+        message = Names.escaped(message);
+        advice = advice.stream().map(Names::escaped).toList();
     }
 
     /** The report for an exception that ended a command. */
@@ -57,12 +58,12 @@ public record ErrorReport(ExitCode exitCode, String code, String message, List<S
         return new ErrorReport(ExitCode.of(refused.code()), refused.code().label(), refused.reason(), advice);
     }
 
-    /** The text output, without control characters. */
+    /** The text output. */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add(code.isEmpty() ? "raftlog: " + message : code + " " + message);
         advice.forEach(line -> lines.add("  " + line));
-        return lines.stream().flatMap(String::lines).map(Names::escaped).toList();
+        return lines;
     }
 
     /** The output of {@code -o json} on standard error. */

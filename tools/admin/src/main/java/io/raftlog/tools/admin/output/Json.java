@@ -132,7 +132,12 @@ public final class Json {
                 .disable(YAMLWriteFeature.WRITE_DOC_START_MARKER)
                 .enable(YAMLWriteFeature.MINIMIZE_QUOTES)
                 .enable(YAMLWriteFeature.ALWAYS_QUOTE_NUMBERS_AS_STRINGS);
-        return write(yaml.build(), value).stripTrailing();
+        // All line feeds but the last belong to a string.
+        String text = write(yaml.build(), value).replaceFirst("\n\\z", "");
+        // Only a quoted string can have escapes.
+        return Names.escapedJson(text).equals(text)
+                ? text
+                : yamlDocument(value).substring("---".length()).stripLeading();
     }
 
     /**
@@ -140,7 +145,7 @@ public final class Json {
      * mistake them for numbers or booleans.
      */
     static String yamlDocument(Object value) {
-        return write(YamlDocuments.MAPPER, value).stripTrailing();
+        return Names.escapedJson(write(YamlDocuments.MAPPER, value).stripTrailing());
     }
 
     /**
@@ -159,7 +164,9 @@ public final class Json {
 
     /** Lazily holds the mapper for YAML streams, which is reused for all documents of a stream. */
     private static final class YamlDocuments {
-        static final ObjectMapper MAPPER = configure(YAMLMapper.builder())
+        static final ObjectMapper MAPPER = configure(YAMLMapper.builder(YAMLFactory.builder()
+                        .stringQuotingChecker(new QuotingForYaml11())
+                        .build()))
                 .disable(YAMLWriteFeature.SPLIT_LINES)
                 .build();
     }
@@ -169,6 +176,11 @@ public final class Json {
         private static final long serialVersionUID = 1L;
         private static final Pattern NOT_PLAIN = Pattern.compile(
                 "^[+-]?(0[box][\\p{XDigit}_]+|[\\d.][\\d_]*+\\.?[\\d_]*+([eE][+-]?\\d+)?|\\.(?i:inf|nan))$|[\\x85\\u2028\\u2029]");
+
+        @Override
+        public boolean needToQuoteName(String name) {
+            return super.needToQuoteName(name) || !Names.escaped(name).equals(name);
+        }
 
         @Override
         public boolean needToQuoteValue(String value) {

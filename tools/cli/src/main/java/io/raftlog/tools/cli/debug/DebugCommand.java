@@ -8,7 +8,6 @@ import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.model.Acl.ResourceType;
-import io.raftlog.protocol.Names;
 import io.raftlog.tools.Version;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.cluster.HealthView;
@@ -93,7 +92,7 @@ public final class DebugCommand {
         private record BundleView(String file, long bytes, List<Bundle.Missing> missing) {
             List<String> lines() {
                 List<String> lines = new ArrayList<>(List.of("wrote " + file + "  " + Units.bytes(bytes)));
-                missing.forEach(part -> lines.add("  missing " + Names.escaped(part.toString())));
+                missing.forEach(part -> lines.add("  missing " + part));
                 return lines;
             }
         }

@@ -188,9 +188,8 @@ public final class ServerCommand {
                 System.setProperty("logback.configurationFile", "logback-server.xml");
             } catch (IOException e) {
                 System.setProperty("logback.configurationFile", "logback-stderr.xml");
-                stdio().err()
-                        .println("raftlog: logging to standard error, because " + folder + " cannot be written: " + e
-                                + "\n  for log files, set RAFTLOG_JAVA_OPTS=-Draftlog.log.dir=DIR");
+                say("raftlog: logging to standard error, because " + folder + " cannot be written: " + e);
+                say("  for log files, set RAFTLOG_JAVA_OPTS=-Draftlog.log.dir=DIR");
             }
         }
 

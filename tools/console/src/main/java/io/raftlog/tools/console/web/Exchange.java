@@ -331,9 +331,9 @@ public final class Exchange {
         }
         var html = new BoundedHtml();
         if (response instanceof Response.Fragment fragment) {
-            TEMPLATES.render(fragment.template(), fragment.view(), html);
+            TEMPLATES.render(fragment.template(), fragment.view(), new EscapedHtml(html));
         } else {
-            TEMPLATES.render("layout.jte", layout((Response.Page) response), html);
+            TEMPLATES.render("layout.jte", layout((Response.Page) response), new EscapedHtml(html));
         }
         return new Response.Content(status, "text/html; charset=utf-8", html.toByteArray());
     }
