@@ -166,8 +166,8 @@ final class MembershipRules {
                     ErrorCode.CHANGE_IN_PROGRESS,
                     "replicas of " + draft.before().nameOf(partition) + " are being moved to "
                             + inProgress.get().target() + " already",
-                    "wait for that, or cancel it: raftlog partition cancel "
-                            + draft.before().nameOf(partition)));
+                    "wait for that, or cancel it: "
+                            + ShellCommand.of("partition cancel", draft.before().nameOf(partition))));
         }
         if (target.isEmpty() || new HashSet<>(target).size() != target.size()) {
             return Optional.of(new Refusal(

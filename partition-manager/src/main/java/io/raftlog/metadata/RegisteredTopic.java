@@ -4,6 +4,7 @@ import io.raftlog.metadata.access.UserShare;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.record.BatchRules;
 import io.raftlog.record.RecordBatch;
 import java.util.ArrayList;
@@ -110,7 +111,8 @@ public record RegisteredTopic(
                 : Optional.of(new Refusal(
                         ErrorCode.TOPIC_MIRRORED,
                         "topic " + name + " is a mirror of " + mirrorSource() + ", and takes no other records",
-                        "write to its source, or promote it:  raftlog mirror promote --topic " + name));
+                        "write to its source, or promote it:  "
+                                + ShellCommand.of("mirror promote").with("--topic", name)));
     }
 
     /** Whether the topic is compacted by key, so that every record needs a key. */

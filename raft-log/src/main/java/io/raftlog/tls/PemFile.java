@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.SmallFile;
+import io.raftlog.protocol.Names;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.AccessDeniedException;
@@ -61,7 +62,10 @@ public final class PemFile {
         } catch (AccessDeniedException e) {
             String user = System.getProperty("user.name");
             throw new TlsFileException(
-                    path, "cannot be read by the user " + user, "give it to that user: chown " + user + " " + path);
+                    path,
+                    "cannot be read by the user " + user,
+                    "give it to that user: chown " + Names.shellWord(user) + " "
+                            + Names.shellWord(path.toAbsolutePath().toString()));
         } catch (CorruptLogException e) {
             throw new TlsFileException(path, "is too long for a PEM file", PEM_HINT);
         } catch (IOException e) {
@@ -97,7 +101,9 @@ public final class PemFile {
             add(pair.getPrivateKeyInfo());
         } else if (block instanceof PEMEncryptedKeyPair || block instanceof PKCS8EncryptedPrivateKeyInfo) {
             throw new TlsFileException(
-                    path, "has a key that is encrypted", "decrypt it: openssl pkey -in " + path + " -out NEW_FILE");
+                    path,
+                    "has a key that is encrypted",
+                    "decrypt it: openssl pkey -in " + Names.shellWord(path.toString()) + " -out NEW_FILE");
         }
     }
 

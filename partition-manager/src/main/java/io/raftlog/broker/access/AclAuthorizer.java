@@ -15,6 +15,7 @@ import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.SecurityProtos;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.protocol.v1.ExplainAccessRequest;
 import io.raftlog.protocol.v1.ExplainAccessResponse;
 import io.raftlog.protocol.v1.NodeSecurityStatus;
@@ -249,7 +250,7 @@ public final class AclAuthorizer implements Authorizer {
                 : ": no ACL allows it";
         return new Refusal(
                 ErrorCode.NOT_AUTHORIZED,
-                Names.printable(caller.principal()) + " lacks the permission " + AclTexts.word(action.operation())
+                Names.printable(caller.principal()) + " lacks the permission " + ShellCommand.word(action.operation())
                         + " on " + resource + (rule.isPresent() ? ": an ACL denies it" : unmatched),
                 remedy.startsWith("raftlog ")
                         ? (caller.isAnonymous() ? "log in, or ask" : "ask") + " an admin to run" + placeholder + ": "

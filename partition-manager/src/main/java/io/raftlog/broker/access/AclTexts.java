@@ -5,7 +5,7 @@ import io.raftlog.model.Acl;
 import io.raftlog.model.Acl.PatternType;
 import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.protocol.Names;
-import java.util.Locale;
+import io.raftlog.protocol.ShellCommand;
 import java.util.Optional;
 
 /** Writes actions and ACLs in the words of the command {@code raftlog acl}. */
@@ -15,14 +15,9 @@ final class AclTexts {
 
     private AclTexts() {}
 
-    /** Such as {@code describe-configs}. */
-    static String word(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
-    }
-
     /** Such as {@code topic "orders"}. */
     static String resource(Action action) {
-        String type = word(action.type());
+        String type = ShellCommand.word(action.type());
         return switch (action.scope()) {
             case ANY -> "any " + type;
             case ALL -> "all " + type + "s";
@@ -35,22 +30,13 @@ final class AclTexts {
 
     /** The arguments of {@code raftlog acl add} and {@code raftlog acl remove} for an ACL. */
     static String arguments(Acl acl) {
-        String user = Acl.shortName(acl.principal());
-        boolean prefixed = acl.patternType() == PatternType.PREFIXED;
-        String name = acl.resourceName() + (prefixed ? Acl.WILDCARD : "");
-        String options = (!prefixed && name.length() > 1 && name.endsWith(Acl.WILDCARD) ? " --literal" : "")
-                + (acl.denies() ? " --deny" : "")
-                + (acl.host().equals(Acl.WILDCARD) ? "" : " --host " + Names.shellWord(acl.host()));
-        String words = Names.shellWord(user) + " " + word(acl.operation()) + " " + word(acl.resourceType())
-                + (acl.resourceType() == ResourceType.CLUSTER ? "" : " " + Names.shellWord(name));
-        // Callers choose the names, and one that begins with a hyphen must not become an option.
-        return user.startsWith("-") || name.startsWith("-") ? (options + " -- " + words).strip() : words + options;
+        return ShellCommand.ofAcl("add", acl).toString().substring("raftlog acl add ".length());
     }
 
     /** Tells how to get an action allowed that the given ACL denies, or that no ACL allows. */
     static String remedy(String principal, Action action, Optional<Acl> denying) {
         if (denying.isPresent()) {
-            return "raftlog acl remove " + arguments(denying.get());
+            return ShellCommand.ofAcl("remove", denying.get()).toString();
         }
         Acl allowing = new Acl(
                 principal,
@@ -62,6 +48,6 @@ final class AclTexts {
                 PatternType.LITERAL);
         return action.looksLikeWildcard() || AccessRules.check(allowing).isPresent()
                 ? "use another name, because no ACL can have this one"
-                : "raftlog acl add " + arguments(allowing);
+                : ShellCommand.ofAcl("add", allowing).toString();
     }
 }

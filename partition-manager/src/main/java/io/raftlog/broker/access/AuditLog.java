@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import ch.qos.logback.core.encoder.JsonEscapeUtil;
 import io.raftlog.budget.TokenBuckets;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -205,8 +206,8 @@ public final class AuditLog implements Audit, AutoCloseable {
     }
 
     private static String[] details(String request, Action action, String rule) {
-        String operation = AclTexts.word(action.operation());
-        String resource = AclTexts.word(action.type()) + ":" + action.name();
+        String operation = ShellCommand.word(action.operation());
+        String resource = ShellCommand.word(action.type()) + ":" + action.name();
         return new String[] {"request", request, "operation", operation, "resource", resource, "rule", rule};
     }
 

@@ -10,6 +10,7 @@ import io.raftlog.model.Acl;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.function.Function;
@@ -163,12 +164,12 @@ public final class IneffectiveAcls {
         return hasOperation(acl.resourceType(), acl.operation())
                 ? Optional.empty()
                 : refuse(
-                        "a " + AclTexts.word(acl.resourceType()) + " has no operation "
-                                + AclTexts.word(acl.operation()),
+                        "a " + ShellCommand.word(acl.resourceType()) + " has no operation "
+                                + ShellCommand.word(acl.operation()),
                         "use one of "
                                 + Stream.of(Acl.Operation.values())
                                         .filter(operation -> hasOperation(acl.resourceType(), operation))
-                                        .map(AclTexts::word)
+                                        .map(ShellCommand::word)
                                         .collect(Collectors.joining(", ")));
     }
 
@@ -187,7 +188,7 @@ public final class IneffectiveAcls {
     }
 
     private static String quoted(String text) {
-        return "\"" + Names.escaped(text) + "\"";
+        return "\"" + text + "\"";
     }
 
     private static Optional<Refusal> refuse(String reason, String hint) {

@@ -5,6 +5,7 @@ import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.partition.seed.ReplicaSpace;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.Severity;
 import java.io.IOException;
@@ -87,7 +88,8 @@ public final class DiskSpaceGuard implements ReplicaSpace {
                     ErrorCode.STORAGE_FULL,
                     "the disk of " + directory + " has " + mib(guard.free) + " left; a node needs "
                             + mib(limits.startBytes()) + " to start",
-                    "free space there, then start it again; see the disk usage:  df -h " + directory);
+                    "free space there, then start it again; see the disk usage:  df -h "
+                            + Names.shellWord(directory.toString()));
         }
         guard.check();
         return guard;
@@ -183,7 +185,8 @@ public final class DiskSpaceGuard implements ReplicaSpace {
 
     private String hint() {
         return "delete old records (raftlog topic trim TOPIC --before end, or a shorter retention.ms), or free space"
-                + " there; writes are then accepted again. The limit is disk.free.min.bytes:  df -h " + directory;
+                + " there; writes are then accepted again. The limit is disk.free.min.bytes:  df -h "
+                + Names.shellWord(directory.toString());
     }
 
     private static String mib(long bytes) {

@@ -36,7 +36,8 @@ class GroupMetersTest {
         var meters = new GroupMeters(new Gauges(registry), registry);
         GroupReport shortened = report("g".repeat(300), 0);
         meters.update(List.of(shortened));
-        String label = registry.get("raftlog.group.active").gauge().getId().getTag("group");
+        String label = String.valueOf(
+                registry.get("raftlog.group.active").gauge().getId().getTag("group"));
 
         meters.update(List.of(shortened, report(label, 0)));
 

@@ -3,6 +3,7 @@ package io.raftlog.verify.cli;
 import io.raftlog.demo.Demo;
 import io.raftlog.demo.DemoResult;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.command.Subcommand;
@@ -129,7 +130,8 @@ public final class DemoCommand extends Subcommand {
     private void finish(TemporaryResource<LocalCluster> cluster, boolean passed) {
         if (keep) {
             cluster.finish(kept -> {
-                say("        the cluster keeps running:  export RAFTLOG_DATA=" + kept.root());
+                say("        the cluster keeps running:  export RAFTLOG_DATA="
+                        + Names.shellWord(kept.root().toString()));
                 say("        then:  raftlog local status     raftlog consume demo -n 3     raftlog local destroy");
             });
         } else if (passed) {

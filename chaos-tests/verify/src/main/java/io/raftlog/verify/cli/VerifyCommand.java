@@ -8,6 +8,7 @@ import io.raftlog.client.error.RaftlogException;
 import io.raftlog.fault.BucketFaults;
 import io.raftlog.fault.FaultKind;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
@@ -387,7 +388,7 @@ public final class VerifyCommand extends Subcommand {
                     String.valueOf(e.getMessage()),
                     client == WorkloadClient.KAFKA
                             ? "every partition needs a leader, and all replicas in sync"
-                            : "see:  raftlog cluster health -b " + global().bootstrapServers);
+                            : "see:  " + ShellCommand.of("cluster health").with("-b", bootstrapServers()));
         } finally {
             delete(clients, plan.workload());
         }
@@ -456,16 +457,23 @@ public final class VerifyCommand extends Subcommand {
     }
 
     private String commandLine(long runSeed) {
-        return "raftlog verify --duration " + duration.toMillis() + "ms --seed " + runSeed
-                + (nodes == null ? "" : " --nodes " + nodes)
-                + (racks == 0 ? "" : " --racks " + racks)
-                + (partitions == null ? "" : " --partitions " + partitions)
-                + (secure ? " --secure" : "") + (queue ? " --queue" : "") + (tiered ? " --tiered" : "")
-                + (faults == null ? "" : " --faults " + faults)
-                + (client == WorkloadClient.KAFKA ? " --client kafka" : "")
-                + (mirror == null ? "" : (" --mirror " + mirror).stripTrailing())
-                + (upgradeFrom == null ? "" : " --upgrade-from " + upgradeFrom)
-                + (global().bootstrapServers == null ? "" : " -b " + global().bootstrapServers);
+        ShellCommand command = ShellCommand.of("verify")
+                .with("--duration", duration.toMillis() + "ms")
+                .with("--seed", runSeed);
+        command = nodes == null ? command : command.with("--nodes", nodes);
+        command = racks == 0 ? command : command.with("--racks", racks);
+        command = partitions == null ? command : command.with("--partitions", partitions);
+        command = secure ? command.with("--secure") : command;
+        command = queue ? command.with("--queue") : command;
+        command = tiered ? command.with("--tiered") : command;
+        command = faults == null ? command : command.with("--faults", faults);
+        command = client == WorkloadClient.KAFKA ? command.with("--client", "kafka") : command;
+        if (mirror != null) {
+            command = mirror.toString().isEmpty() ? command.with("--mirror") : command.with("--mirror", mirror);
+        }
+        command = upgradeFrom == null ? command : command.with("--upgrade-from", upgradeFrom);
+        String servers = global().bootstrapServers;
+        return (servers == null ? command : command.with("-b", servers)).toString();
     }
 
     /** Prints each step with the time since the start. */

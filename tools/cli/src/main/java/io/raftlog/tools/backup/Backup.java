@@ -7,6 +7,7 @@ import io.raftlog.client.error.RaftlogException;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Manifest.Coverage;
 import io.raftlog.tools.backup.Manifest.Group;
@@ -285,7 +286,8 @@ public final class Backup {
         if (topic.hidesConfigs()) {
             throw CommandFailure.failed(
                     "the settings of topic " + topic.name() + " are hidden from this user, and a backup needs them",
-                    "ask an admin to run: raftlog acl add USER describe-configs topic " + topic.name());
+                    "ask an admin to run: "
+                            + ShellCommand.of("acl add", "USER", "describe-configs", "topic", topic.name()));
         }
         return new Topic(
                 topic.name(),

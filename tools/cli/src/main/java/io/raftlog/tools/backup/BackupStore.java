@@ -1,6 +1,7 @@
 package io.raftlog.tools.backup;
 
 import io.raftlog.objectstore.ObjectStore;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.backup.Storage.Entry;
 import java.io.Closeable;
@@ -67,7 +68,8 @@ public final class BackupStore implements Closeable {
                                 .findFirst()
                                 .orElseThrow(() -> CommandFailure.failed(
                                         "there is no complete backup in " + this,
-                                        "make one:  raftlog backup --to " + this)));
+                                        "make one:  "
+                                                + ShellCommand.of("backup").with("--to", this))));
     }
 
     /** Returns the complete backups, newest first. One that the user has renamed is left out, and so never deleted. */

@@ -6,6 +6,7 @@ import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RefusedException;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
+import io.raftlog.protocol.ShellCommand;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletionException;
@@ -33,7 +34,7 @@ public final class BenchTopic {
             throw new RefusedException(new Refusal(
                     ErrorCode.UNKNOWN_TOPIC,
                     "topic \"" + name + "\" does not exist",
-                    "create it:  raftlog bench produce " + name + " --partitions 6"));
+                    "create it:  " + ShellCommand.of("bench produce", name).with("--partitions", 6)));
         }
         return admin.createTopic(
                         NewTopic.of(name).withPartitions(partitions.getAsInt()).withReplicationFactor(replicas))

@@ -9,6 +9,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.protocol.v1.CallHeaders;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +44,8 @@ final class ClusterBinding implements ClientInterceptor {
         return Failure.of(
                 ErrorCode.WRONG_CLUSTER,
                 "node at " + node + ": " + why,
-                "another cluster uses this address now:  raftlog cluster info -b " + node);
+                "another cluster uses this address now:  "
+                        + ShellCommand.of("cluster info").with("-b", node));
     }
 
     @Override

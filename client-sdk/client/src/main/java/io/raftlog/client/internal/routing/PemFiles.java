@@ -1,5 +1,6 @@
 package io.raftlog.client.internal.routing;
 
+import io.raftlog.protocol.Names;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -68,7 +69,8 @@ final class PemFiles {
         if (!block.find()) {
             throw new IOException(keyFile
                     + (text.contains("ENCRYPTED")
-                            ? " has a passphrase, which `openssl pkey -in " + keyFile + "` removes"
+                            ? " has a passphrase, which `openssl pkey -in " + Names.shellWord(keyFile.toString())
+                                    + "` removes"
                             : " has no private key in PEM form"));
         }
         String mismatch = "the key in " + keyFile + " does not belong to the certificate in " + chainFile;

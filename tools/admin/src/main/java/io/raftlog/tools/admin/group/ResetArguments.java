@@ -1,6 +1,7 @@
 package io.raftlog.tools.admin.group;
 
 import io.raftlog.client.admin.OffsetReset;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.format.LogPosition;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -39,7 +40,7 @@ public record ResetArguments(String group, @Nullable String to, long by, List<St
             default ->
                 throw CommandFailure.usage(
                         "--to " + to + " is relative to the end offset, which is not supported here",
-                        "to shift the committed offsets:  --by " + to);
+                        "to shift the committed offsets:  --by " + Names.shellWord(to));
         };
     }
 

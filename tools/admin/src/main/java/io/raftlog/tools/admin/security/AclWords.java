@@ -5,10 +5,9 @@ import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.Acl.PatternType;
 import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.output.CommandFailure;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The words for ACLs on the command line, such as {@code shop read topic 'orders.*'}. */
@@ -16,7 +15,7 @@ public final class AclWords {
     private AclWords() {}
 
     public static String word(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return ShellCommand.word(constant);
     }
 
     /** Returns the user of a principal. Any other text is returned as it is. */
@@ -64,30 +63,6 @@ public final class AclWords {
     /** Whether the rule's name would be taken for a prefix without {@code --literal}. */
     static boolean needsLiteral(Acl acl) {
         return acl.patternType() == PatternType.LITERAL && endsInStar(acl.resourceName());
-    }
-
-    /** Returns the command that adds or removes the rule. It is safe to run, whatever names a client has chosen. */
-    public static String command(String verb, Acl acl) {
-        List<String> words = new ArrayList<>(List.of("raftlog", "acl", verb));
-        if (acl.denies()) {
-            words.add("--deny");
-        }
-        if (!acl.host().equals(Acl.WILDCARD)) {
-            words.add("--host=" + acl.host());
-        }
-        if (needsLiteral(acl)) {
-            words.add("--literal");
-        }
-        String user = Acl.shortName(acl.principal());
-        if (user.startsWith("-") || pattern(acl).startsWith("-")) {
-            words.add("--");
-        }
-        words.add(user);
-        words.addAll(List.of(word(acl.operation()), word(acl.resourceType())));
-        if (!pattern(acl).isEmpty()) {
-            words.add(pattern(acl));
-        }
-        return String.join(" ", words.stream().map(Names::shellWord).toList());
     }
 
     /** Returns the rules for the principal, and those for all users. */

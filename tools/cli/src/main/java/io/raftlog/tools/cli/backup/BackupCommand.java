@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.backup;
 import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.Pacer;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -126,7 +127,8 @@ public final class BackupCommand extends Subcommand {
                 printList(
                         store.list().stream().map(BackupView::of).toList(),
                         BackupCommand::table,
-                        "there is no backup; make one:  raftlog backup --to " + store);
+                        "there is no backup; make one:  "
+                                + ShellCommand.of("backup").with("--to", store));
             }
         }
         return ExitCode.OK;

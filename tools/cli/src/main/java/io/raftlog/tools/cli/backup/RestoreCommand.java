@@ -3,6 +3,7 @@ package io.raftlog.tools.cli.backup;
 import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.model.Acl.Operation;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
@@ -214,7 +215,7 @@ public final class RestoreCommand extends ChangingSubcommand {
         if (topics.isEmpty()
                 && (manifest.topics().isEmpty() || !manifest.selection().isEmpty())) {
             say("this backup " + (manifest.topics().isEmpty() ? "has no topics" : "is of selected topics only")
-                    + "; see the others:  raftlog backup --list " + store);
+                    + "; see the others:  " + ShellCommand.of("backup").with("--list", store));
         }
         // The promotion needs it, after all records are copied.
         require(planned.stream()
@@ -229,13 +230,15 @@ public final class RestoreCommand extends ChangingSubcommand {
                 apply,
                 BackupView.of(restore.backup(), restore.access()),
                 planned.stream().map(RestoreView.Topic::of).toList());
-        output().print(view, it -> it.lines(command() + " --apply"));
+        output().print(view, it -> it.lines(command().with("--apply").toString()));
         restore.requireNoRefusals();
     }
 
     private void apply(Restore restore, List<Planned> planned) throws Exception {
         Thread onInterrupt = new Thread(
-                () -> say("interrupted; resume with:  " + command() + (resume ? "" : " --continue")), "interrupted");
+                () -> say("interrupted; resume with:  "
+                        + (resume ? command() : command().with("--continue"))),
+                "interrupted");
         long bytes = planned.stream().mapToLong(each -> each.topic().bytes()).sum();
         AtomicLong written = new AtomicLong();
         Runtime.getRuntime().addShutdownHook(onInterrupt);

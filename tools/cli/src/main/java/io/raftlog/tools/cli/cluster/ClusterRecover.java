@@ -11,7 +11,6 @@ import io.raftlog.client.admin.ReplicaStatus;
 import io.raftlog.client.error.RaftlogException;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
-import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.cluster.HealthView;
@@ -77,7 +76,10 @@ final class ClusterRecover extends ChangingSubcommand {
         RecoveryReport plan = RaftlogClient.recover(clientConfig(), planId, ChangeMode.DRY_RUN);
         clusterId = plan.clusterId();
         if (!apply) {
-            String next = "apply:  raftlog cluster recover --plan " + plan.planId() + " --apply";
+            String next = "apply:  "
+                    + ShellCommand.of("cluster recover")
+                            .with("--plan", plan.planId())
+                            .with("--apply");
             output().print(plan, it -> lines("plan (nothing changed yet)", it, next));
             return ExitCode.OK;
         }
@@ -235,8 +237,7 @@ final class ClusterRecover extends ChangingSubcommand {
     /** @param obsolete whether the offset was certainly committed before the recovery, and so refers to lost records */
     private void rewind(GroupListing group, TopicPartition partition, long committed, long end, boolean obsolete)
             throws Exception {
-        String what =
-                "group " + Names.escaped(group.groupId()) + " had committed offset " + committed + " of " + partition;
+        String what = "group " + group.groupId() + " had committed offset " + committed + " of " + partition;
         if (group.members() > 0 || !obsolete) {
             say(what + ". If it did so before the recovery, it skips new records; stop its members, then:" + "  "
                     + ShellCommand.of("group reset-offsets", group.groupId())

@@ -7,6 +7,7 @@ import io.raftlog.client.admin.ReplicaTarget;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.TopicPartition;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Table;
 import io.raftlog.tools.admin.records.ReadingRange;
@@ -135,7 +136,9 @@ public final class PartitionCommand {
                     "moving",
                     partition + " is already on these nodes, or moving to them",
                     dryRun,
-                    "raftlog partition move " + partition + " --to " + nodes(nodes));
+                    ShellCommand.of("partition move", partition.toString())
+                            .with("--to", nodes(nodes))
+                            .toString());
             if (!dryRun) {
                 awaitMoves(placement, "moving", it -> moving(it.moves(), moves));
             }

@@ -12,6 +12,7 @@ import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Output;
@@ -33,7 +34,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -118,9 +118,9 @@ public abstract class Subcommand implements Callable<Integer> {
     }
 
     /** The command line as it was typed. */
-    protected final String command() {
-        return "raftlog "
-                + String.join(" ", spec.root().commandLine().getParseResult().originalArgs());
+    protected final ShellCommand command() {
+        return ShellCommand.ofArguments(
+                spec.root().commandLine().getParseResult().originalArgs());
     }
 
     protected final Stdio stdio() {
@@ -135,22 +135,17 @@ public abstract class Subcommand implements Callable<Integer> {
         return new Output(stdio().out(), global().output);
     }
 
-    /** Prints a message on standard error. */
+    /** Prints a message on standard error. It stays one line, whatever names it quotes. */
     public final void say(String line) {
-        stdio().err().println(escaped(line));
+        stdio().err().println(Names.escaped(line));
     }
 
     /** Prints a line of the result, unless the output is JSON or YAML. */
     protected final void print(String line) {
         if (global().output.isText()) {
-            stdio().out().line(escaped(line));
+            stdio().out().line(Names.escaped(line));
             stdio().out().flush();
         }
-    }
-
-    /** Escapes control characters other than line feeds, because a message may quote an id that a client chose. */
-    private static String escaped(String text) {
-        return Stream.of(text.split("\n", -1)).map(Names::escaped).collect(Collectors.joining("\n"));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.raftlog.tools.cli.local;
 
+import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ErrorReport;
@@ -117,8 +118,8 @@ final class LocalStart extends LocalSubcommand {
 
     private void sayHowToLogIn(LocalKeys keys) {
         say("  They need TLS and a login. As the superuser " + LocalKeys.USER + ":");
-        say("    Java:  --command-config " + shown(keys.kafkaConfigFile()));
-        say("    kcat:  -F " + shown(keys.librdkafkaConfigFile()));
+        say("    Java:  --command-config " + Names.shellWord(shown(keys.kafkaConfigFile())));
+        say("    kcat:  -F " + Names.shellWord(shown(keys.librdkafkaConfigFile())));
         say("  As a user of your own:");
         say("    raftlog user create shop --writes orders --reads orders --group shop");
         say("    raftlog user config shop --for java");

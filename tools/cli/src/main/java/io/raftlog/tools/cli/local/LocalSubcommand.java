@@ -1,6 +1,7 @@
 package io.raftlog.tools.cli.local;
 
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.cli.command.Subcommand;
@@ -39,7 +40,10 @@ public abstract class LocalSubcommand extends Subcommand {
                 .orElseThrow(() -> CommandFailure.of(
                         ErrorCode.NOT_FOUND,
                         "there is no local cluster in " + shownDirectory(),
-                        "create one:  raftlog local start" + (data == null ? "" : " --data " + data)));
+                        "create one:  "
+                                + (data == null
+                                        ? "raftlog local start"
+                                        : ShellCommand.of("local start").with("--data", data))));
     }
 
     /** Prints that a node became ready. */

@@ -10,6 +10,8 @@ import io.raftlog.client.RaftlogClient;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.DefaultPorts;
+import io.raftlog.protocol.Names;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.command.ClientLogins;
@@ -232,7 +234,8 @@ public final class SetupCommand extends Subcommand {
             } catch (UserPrincipalNotFoundException e) {
                 throw CommandFailure.failed(
                         "the service cannot read " + copy + ", because its user does not exist",
-                        "useradd --system " + SERVICE_USER + "; chown " + SERVICE_USER + " " + copy);
+                        "useradd --system " + SERVICE_USER + "; chown " + SERVICE_USER + " "
+                                + Names.shellWord(copy.toString()));
             }
         }
     }
@@ -307,7 +310,7 @@ public final class SetupCommand extends Subcommand {
     /** Writes the node's configuration file. Refuses to replace an existing file that has different content. */
     private static void write(Path target, Map<String, String> settings) throws IOException {
         List<String> lines = settings.entrySet().stream()
-                .map(setting -> setting.getKey() + "=" + setting.getValue())
+                .map(setting -> setting.getKey() + "=" + Names.propertyValue(setting.getValue()))
                 .toList();
         if (Files.exists(target) && !Files.readAllLines(target).equals(lines)) {
             throw CommandFailure.usage(
@@ -328,7 +331,9 @@ public final class SetupCommand extends Subcommand {
     private String startCommand(Path configuration) {
         return isService(configuration)
                 ? "systemctl enable --now raftlog"
-                : "raftlog server start --config " + configuration;
+                : ShellCommand.of("server start")
+                        .with("--config", configuration)
+                        .toString();
     }
 
     private boolean isService(Path configuration) {

@@ -176,7 +176,7 @@ public final class MirrorCommand extends SourceSubcommand {
             List<TailFile.Cut> cuts = adopt ? adopt(source, plan, begins, notes) : List.of();
             output().print(
                             view(begins, source, plan, access, cuts, notes),
-                            view -> view.lines(command() + (apply ? "" : " --apply")));
+                            view -> view.lines((apply ? command() : command().with("--apply")).toString()));
             requireComplete(refusals, "these parts cannot be mirrored");
             if (apply) {
                 mirror.follow(each -> {

@@ -280,7 +280,7 @@ final class MirrorPromote extends SourceSubcommand {
     }
 
     private ExitCode print(PromoteView view) {
-        output().print(view, it -> it.lines(command() + " --apply"));
+        output().print(view, it -> it.lines(command().with("--apply").toString()));
         return ExitCode.OK;
     }
 }

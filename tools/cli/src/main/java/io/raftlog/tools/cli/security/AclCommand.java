@@ -276,7 +276,8 @@ public final class AclCommand {
             SecurityStatus status = await(admin().security().status());
             List<Suggestion> suggestions = status.suggestions().stream()
                     .sorted()
-                    .map(acl -> new Suggestion(AclView.of(acl), AclWords.command("add", acl)))
+                    .map(acl -> new Suggestion(
+                            AclView.of(acl), ShellCommand.ofAcl("add", acl).toString()))
                     .toList();
             printList(
                     suggestions,

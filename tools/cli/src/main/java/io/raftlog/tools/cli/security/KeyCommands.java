@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tls.TlsFileException;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -86,7 +87,7 @@ final class KeyCommands {
             } catch (FileAlreadyExistsException e) {
                 throw CommandFailure.usage(
                         path() + " exists already, and a cluster may depend on it",
-                        "replace its CA:  raftlog security rotate " + file(),
+                        "replace its CA:  " + ShellCommand.of("security rotate", file().toString()),
                         "or name a new file:  raftlog security init FILE");
             }
             output().print(
@@ -95,7 +96,8 @@ final class KeyCommands {
                                     "wrote " + created.file() + "; keep it secret: whoever can read it is admin",
                                     "copy it to each node, and set security.file to it, or give it to:"
                                             + "  raftlog setup --security-file FILE",
-                                    "clients need only its public part:  raftlog security ca " + file() + " > ca.pem"));
+                                    "clients need only its public part:  "
+                                            + ShellCommand.of("security ca", file().toString()) + " > ca.pem"));
             return ExitCode.OK;
         }
     }
@@ -150,7 +152,7 @@ final class KeyCommands {
         protected ExitCode run() throws IOException {
             ClusterAuthority before = read();
             String name = path().toString();
-            String again = "then:  raftlog security rotate " + file();
+            String again = "then:  " + ShellCommand.of("security rotate", file().toString());
             Rotated rotated = switch (before.rotation()) {
                 case NONE ->
                     new Rotated(
@@ -158,7 +160,8 @@ final class KeyCommands {
                             1,
                             List.of(
                                     COPY,
-                                    "give clients both CAs:  raftlog security ca " + file() + " > ca.pem",
+                                    "give clients both CAs:  " + ShellCommand.of("security ca", file().toString())
+                                            + " > ca.pem",
                                     again));
                 case NEW_TRUSTED -> {
                     confirm("Nodes and clients that lack the new CA of step 1 will no longer connect.", "rotate");

@@ -1,6 +1,7 @@
 package io.raftlog.tools.cli.security;
 
 import io.raftlog.client.Profile;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Table;
@@ -75,7 +76,8 @@ public final class ProfileCommand {
                             ProfileView.of(profiles, name),
                             view -> List.of(
                                     "saved " + name + "   " + user + " on " + view.cluster() + " · " + file,
-                                    "next:  raftlog profile use " + name + "     raftlog whoami --profile " + name));
+                                    "next:  " + ShellCommand.of("profile use", name) + "     "
+                                            + ShellCommand.of("whoami").with("--profile", name)));
             return ExitCode.OK;
         }
     }

@@ -55,7 +55,7 @@ public final class TopicCommand {
         return set.keySet().stream()
                 .filter(key ->
                         !topic.hidesConfigs() && !topic.effectiveConfigs().containsKey(key))
-                .map(key -> key + " is stored, but has no effect; see why:  raftlog config explain " + key)
+                .map(key -> key + " is stored, but has no effect; see why:  " + ShellCommand.of("config explain", key))
                 .toList();
     }
 
@@ -251,7 +251,8 @@ public final class TopicCommand {
             if (!altersTopic) {
                 throw CommandFailure.usage(
                         "nothing to change",
-                        "name it:  raftlog topic alter " + topic + " -c KEY=VALUE, -p COUNT or -r COUNT");
+                        "name it:  " + ShellCommand.of("topic alter", topic).with("-c", "KEY", "VALUE")
+                                + ", -p COUNT or -r COUNT");
             }
             TopicChange change = change();
             Topic changed = await(admin().alterTopic(change, mode(dryRun)));

@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.model.Acl;
-import io.raftlog.tools.admin.security.AclWords;
+import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.cli.ShellWords;
 import java.util.List;
 import java.util.stream.Stream;
@@ -42,7 +42,8 @@ class AclWordsTest {
     @ParameterizedTest
     @MethodSource("rules")
     void thePrintedCommandOfARuleMeansThatRule(Acl rule) throws Exception {
-        List<String> arguments = ShellWords.argumentsOf(AclWords.command("add", rule));
+        List<String> arguments =
+                ShellWords.argumentsOf(ShellCommand.ofAcl("add", rule).toString());
 
         assertThat(arguments).startsWith("acl", "add");
         assertThat(parse(arguments.stream().skip(2).toArray(String[]::new))).containsExactly(rule);

@@ -260,7 +260,10 @@ public final class UserPages {
         String sentence = " the rule: " + AclView.of(rule).sentence() + ".";
         return request.mode() == ChangeMode.APPLY
                 ? new Response.Redirect(back, done + sentence)
-                : Plan.of(request, planned + sentence, back).page(planned + " a rule", AclWords.command(verb, rule));
+                : Plan.of(request, planned + sentence, back)
+                        .page(
+                                planned + " a rule",
+                                ShellCommand.ofAcl(verb, rule).toString());
     }
 
     private static Acl rule(Request request, String name, Acl.PatternType pattern) {

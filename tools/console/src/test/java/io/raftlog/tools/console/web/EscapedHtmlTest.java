@@ -3,6 +3,7 @@ package io.raftlog.tools.console.web;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import gg.jte.output.StringOutput;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class EscapedHtmlTest {
@@ -13,7 +14,7 @@ class EscapedHtmlTest {
         assertThat(written("textarea", null)).isEqualTo("&lt;a\u202e");
     }
 
-    private static String written(String tag, String attribute) {
+    private static String written(String tag, @Nullable String attribute) {
         var page = new StringOutput();
         var html = new EscapedHtml(page);
         html.setContext(tag, attribute);
