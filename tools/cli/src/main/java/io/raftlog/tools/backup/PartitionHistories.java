@@ -266,7 +266,8 @@ final class PartitionHistories {
                 && earlier.written().isAfter(later.written().plus(TIME_TOLERANCE));
         return earlier.start() <= later.start()
                 && !outlivesTrim
-                && earlier.remote().within(0, earlier.committedEnd()).stream().allMatch(later::hasPassed);
+                && earlier.remote().within(0, earlier.committedEnd()).stream()
+                        .allMatch(segment -> later.hasPassed(segment) || later.spans(segment, earlier.start()));
     }
 
     /** Compares the offsets that both have. Replicas roll at different offsets, so other segments may have the same records. */

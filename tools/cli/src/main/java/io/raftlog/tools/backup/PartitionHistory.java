@@ -59,6 +59,11 @@ record PartitionHistory(
         return segment.objectEndOffset() <= remote.ownedEnds().getOrDefault(segment.generation(), 0L);
     }
 
+    /** Whether it lists a segment's offsets from a log start offset on. A recovery that has lost its list uploads them again. */
+    boolean spans(RemoteSegment segment, long from) {
+        return start <= Math.max(from, segment.baseOffset()) && segment.objectEndOffset() <= remote.endOffset();
+    }
+
     /** Whether it lists all records of another. */
     boolean contains(PartitionHistory other) {
         return start <= other.start && Set.copyOf(remote.segments()).containsAll(other.remote.segments());

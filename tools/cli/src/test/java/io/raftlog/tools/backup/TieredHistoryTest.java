@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.raftlog.log.remote.RemoteSegments;
 import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -86,6 +87,24 @@ class TieredHistoryTest {
             StoredBackup before =
                     history.load(new TieredHistory.Selection(Set.of(), Set.of(), 0, Set.of()), notes::add);
             assertThat(before.manifest().topics().getFirst().records()).isEqualTo(20);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRecoveryThatUploadsItsDiskAgainIsAnotherHistoryOnlyIfItHasLostRecords(boolean loses) throws IOException {
+        original.writesLineage = true;
+        TieredModel behind = original.snapshot();
+        original.upload(10).elect();
+        TieredModel recovered = loses ? behind : original.snapshot();
+        recovered.remote = RemoteSegments.NONE;
+        recovered.term = RecoveryPlan.TERM_GAP;
+        recovered.elect().upload(25);
+
+        if (loses) {
+            assertThat(choicesIn(shown())).hasSize(2);
+        } else {
+            assertThat(restore()).hasSize(25);
         }
     }
 
