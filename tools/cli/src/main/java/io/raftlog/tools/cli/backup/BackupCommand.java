@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "LOCATION is a folder, or s3://BUCKET/PREFIX. A backup is of one moment after its start, and splits no transaction.",
-            "Files that the previous backup already has are shared, so they are not read again and take no additional space.",
+            "Files that the previous backup already has are checked and shared, so they take no additional space.",
             "",
             "Restore the newest backup:  raftlog restore LOCATION"
         })
