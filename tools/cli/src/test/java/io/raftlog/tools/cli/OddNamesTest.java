@@ -14,8 +14,10 @@ import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tier.Slow;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ErrorReport;
+import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Output;
 import io.raftlog.tools.admin.output.OutputFormat;
+import io.raftlog.tools.cli.command.Subcommand;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,6 +31,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.ParseResult;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -76,6 +79,29 @@ class OddNamesTest {
                 .isEqualTo(NAMES.stream()
                         .map(name -> List.of("-u", "read", "group", name + "x*"))
                         .toList());
+    }
+
+    @Test
+    void theHintToApplyAPlanRepeatsItsArguments() throws IOException {
+        var plan = new Plan();
+        new CommandLine(plan).parseArgs("--exclude", "a*");
+
+        assertThat(OddNames.argumentsOf("bash", List.of(plan.hint())))
+                .containsExactly(List.of("--exclude", "a*", "--apply"));
+    }
+
+    private static final class Plan extends Subcommand {
+        @Option(names = "--exclude")
+        String pattern = "";
+
+        String hint() {
+            return command().with("--apply").toString();
+        }
+
+        @Override
+        protected ExitCode run() {
+            return ExitCode.OK;
+        }
     }
 
     @Test

@@ -5,6 +5,7 @@ import io.raftlog.client.Credentials;
 import io.raftlog.client.Tls;
 import io.raftlog.common.OwnerOnly;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.tls.CertifiedKey;
 import io.raftlog.tls.ClusterAuthority;
 import io.raftlog.tls.TlsFileException;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -142,7 +144,8 @@ public final class LocalKeys {
                 OwnerOnly.write(certificateFile(), user.keyPem() + user.chainPem());
                 OwnerOnly.write(caFile(), authority.certificatesPem());
             }
-            writeConfig(kafkaConfigFile(), kafkaServers, kafkaConfig());
+            writeConfig(kafkaConfigFile(), kafkaServers, kafkaConfig(), Names::propertyValue);
+            // The files of librdkafka have no escapes.
             writeConfig(
                     librdkafkaConfigFile(),
                     kafkaServers,
@@ -150,18 +153,20 @@ public final class LocalKeys {
                             "security.protocol", "SSL",
                             "ssl.ca.location", caFile().toString(),
                             "ssl.certificate.location", certificateFile().toString(),
-                            "ssl.key.location", certificateFile().toString()));
+                            "ssl.key.location", certificateFile().toString()),
+                    UnaryOperator.identity());
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write the files for clients in " + root, e);
         }
     }
 
-    private static void writeConfig(Path file, String servers, Map<String, String> settings) throws IOException {
+    private static void writeConfig(
+            Path file, String servers, Map<String, String> settings, UnaryOperator<String> escape) throws IOException {
         OwnerOnly.write(
                 file,
                 new TreeMap<>(settings)
                         .entrySet().stream()
-                                .map(setting -> setting.getKey() + "=" + setting.getValue() + "\n")
+                                .map(setting -> setting.getKey() + "=" + escape.apply(setting.getValue()) + "\n")
                                 .collect(Collectors.joining("", "bootstrap.servers=" + servers + "\n", "")));
     }
 }

@@ -17,14 +17,13 @@ import org.junit.jupiter.api.Test;
 
 class ErrorReportTest {
     @Test
-    void aRefusalShowsCodeReasonAndEachHintOnALineOfItsOwn() {
+    void aRefusalShowsCodeReasonAndHint() {
         ErrorReport report = ErrorReport.of(new ExecutionException(unknownTopic()));
 
         assertThat(report.lines())
                 .containsExactly(
                         "RL-1004 topic \"order\" does not exist",
-                        "  did you mean: orders",
-                        "  create it:  raftlog topic create order");
+                        "  did you mean orders? create it: raftlog topic create order");
         assertThat(report.exitCode()).isEqualTo(ExitCode.NOT_FOUND);
     }
 
@@ -52,7 +51,7 @@ class ErrorReportTest {
     void theJsonReportIsAnObject() {
         assertThat(ErrorReport.of(unknownTopic()).json())
                 .isEqualTo("{\"error\":{\"code\":\"RL-1004\",\"message\":\"topic \\\"order\\\" does not exist\","
-                        + "\"advice\":[\"did you mean: orders\",\"create it:  raftlog topic create order\"],"
+                        + "\"advice\":[\"did you mean orders? create it: raftlog topic create order\"],"
                         + "\"exitCode\":3}}");
     }
 
@@ -106,6 +105,6 @@ class ErrorReportTest {
         return new RefusedException(new Refusal(
                 ErrorCode.UNKNOWN_TOPIC,
                 "topic \"order\" does not exist",
-                "did you mean: orders\ncreate it:  raftlog topic create order"));
+                "did you mean orders? create it: raftlog topic create order"));
     }
 }
