@@ -86,6 +86,7 @@ class OddNamesTest {
         var plan = new Plan();
         new CommandLine(plan).parseArgs("--exclude", "a*");
 
+        assertThat(plan.pattern).isEqualTo("a*");
         assertThat(OddNames.argumentsOf("bash", List.of(plan.hint())))
                 .containsExactly(List.of("--exclude", "a*", "--apply"));
     }
