@@ -2,6 +2,7 @@ package io.raftlog.tools.backup;
 
 import io.raftlog.log.remote.DamagedObjectException;
 import io.raftlog.metadata.TopicConfigs;
+import io.raftlog.model.MirrorReport;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -59,6 +60,7 @@ record BackupSource(StoredBackup backup, int maxReplicas) implements Source {
     @Override
     public List<Topic> topics(TopicSelection selected, Refusals refusals) {
         return manifest().topics().stream()
+                .filter(topic -> selected.includes(topic.name()))
                 .map(topic -> new Topic(
                         topic.name(),
                         topic.id().toString(),
@@ -96,6 +98,8 @@ record BackupSource(StoredBackup backup, int maxReplicas) implements Source {
                                                     .map(ByteBuffer::wrap),
                                             -1)));
         }
+        // No backup has the state of mirrors, unless somebody has edited it.
+        offsets.remove(MirrorReport.GROUP);
         Set<String> queues = manifest().groups().stream()
                 .filter(Manifest.Group::queue)
                 .map(Manifest.Group::id)

@@ -64,6 +64,8 @@ public record Manifest(
         groups = List.copyOf(groups);
         groupConfigs = Map.copyOf(groupConfigs);
         selection = Set.copyOf(selection);
+        // The owner of the selected topics could have edited the file.
+        access = selection.isEmpty() ? access : Optional.empty();
     }
 
     /**

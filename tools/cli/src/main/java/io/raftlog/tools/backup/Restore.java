@@ -5,6 +5,7 @@ import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.ClusterDescription;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.NodeStatus;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
@@ -48,6 +49,7 @@ public final class Restore {
      * @param renames maps a topic's name in the backup to its name on the cluster
      * @param skipInvalidBatches whether an invalid batch is skipped, which leaves its offsets empty
      * @param withAccess whether a restore of all topics includes users, ACLs and quotas
+     * @param keepCertificates whether restored users accept the certificates that they had at the backup
      */
     public record Options(
             Set<String> topics,
@@ -56,9 +58,10 @@ public final class Restore {
             boolean resume,
             Map<String, String> renames,
             boolean skipInvalidBatches,
-            boolean withAccess) {
+            boolean withAccess,
+            boolean keepCertificates) {
         /** Restores the whole backup unchanged. */
-        public static final Options DEFAULT = new Options(Set.of(), 0, Map.of(), false, Map.of(), false, true);
+        public static final Options DEFAULT = new Options(Set.of(), 0, Map.of(), false, Map.of(), false, true, false);
     }
 
     /**
@@ -76,6 +79,7 @@ public final class Restore {
     private final Manifest manifest;
     private final Options options;
     private Refusals refusals = new Refusals();
+    private boolean hasOtherTopics;
 
     /** Throws if the options name a topic that the backup lacks. */
     public Restore(RaftlogClient client, StoredBackup whole, Options options) {
@@ -142,6 +146,7 @@ public final class Restore {
             if (names.contains(topic.name()) && !options.resume()) {
                 throw exists(topic.name());
             }
+            hasOtherTopics |= !names.contains(topic.name()) && !InternalState.isTopic(topic.name());
         }
         Map<String, Topic> topics = manifest.topics().stream().collect(Collectors.toMap(Topic::name, topic -> topic));
         try (Mirror mirror = mirror(warnings::accept)) {
@@ -174,7 +179,14 @@ public final class Restore {
 
     /** The users, ACLs and quotas that are restored; empty if there are none. */
     public Optional<AccessCopy> access() {
-        return manifest.access().filter(access -> options.withAccess() && !access.isEmpty());
+        return manifest.access()
+                .filter(access -> options.withAccess() && !access.isEmpty())
+                .map(access -> options.keepCertificates() ? access : access.withoutCertificates());
+    }
+
+    /** Whether the cluster has topics that the backup lacks, to which its ACLs would apply too. Call {@link #plan} first. */
+    public boolean hasOtherTopics() {
+        return hasOtherTopics;
     }
 
     /** Restores users, ACLs and quotas, or only checks them. Returns notes for the operator. */

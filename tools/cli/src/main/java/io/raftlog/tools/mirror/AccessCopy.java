@@ -1,5 +1,6 @@
 package io.raftlog.tools.mirror;
 
+import com.google.common.hash.Hashing;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.Security;
 import io.raftlog.client.admin.User;
@@ -14,6 +15,8 @@ import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
 import io.raftlog.tools.admin.output.CommandFailure;
+import io.raftlog.tools.admin.output.Json;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -31,6 +34,8 @@ import java.util.stream.Stream;
  * @param mode the mode of the cluster. It is not restored, because a mode depends on the keys of the nodes.
  */
 public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls, List<Quota> quotas) {
+    private static final int DIGEST_DIGITS = 32;
+
     public AccessCopy {
         Objects.requireNonNull(mode);
         users = List.copyOf(users);
@@ -117,9 +122,46 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
         return users.isEmpty() && acls.isEmpty() && quotas.isEmpty();
     }
 
+    /** These users with new certificate tags. A backup cannot know which certificates were revoked after it. */
+    public AccessCopy withoutCertificates() {
+        return new AccessCopy(
+                mode,
+                users.stream()
+                        .map(user -> new UserCopy(user.name(), user.credentials(), user.external(), 0))
+                        .toList(),
+                acls,
+                quotas);
+    }
+
+    /** One line for each user, ACL and quota. */
+    public List<String> lines() {
+        return Stream.of(
+                        users.stream()
+                                .map(user -> "user " + user.name()
+                                        + (user.credentials().isEmpty() ? "" : ", with its password")
+                                        + (user.certificateTag() == 0 ? "" : ", with its certificates")
+                                        + (user.external() ? ", external" : "")),
+                        acls.stream().map(acl -> "ACL " + acl),
+                        quotas.stream()
+                                .map(quota -> "quota of " + quota.entity() + ": produce " + quota.producerByteRate()
+                                        + " B/s, consume " + quota.consumerByteRate() + " B/s"))
+                .flatMap(lines -> lines)
+                .map(Names::escaped)
+                .toList();
+    }
+
+    /** Identifies all of this, the password hashes included. */
+    public String digest() {
+        return Hashing.sha256()
+                .hashString(Json.line(this), StandardCharsets.UTF_8)
+                .toString()
+                .substring(0, DIGEST_DIGITS);
+    }
+
     /**
      * Adds the ACLs, and the users and quotas that the cluster lacks. Existing users and quotas are kept, because they
-     * are newer than the backup. Returns what the operator should know about the result.
+     * are newer than the backup. Returns what the operator should know about the result. Throws if the ACLs are refused, because the
+     * records would lack the rules that protect them.
      */
     public List<String> restore(Security security, ChangeMode change, Refusals refusals) throws Exception {
         List<String> notes = new ArrayList<>();
@@ -134,15 +176,19 @@ public record AccessCopy(SecurityMode mode, List<UserCopy> users, List<Acl> acls
                 .filter(acl -> unusual.contains(acl.principal()))
                 .collect(Collectors.groupingBy(Acl::principal));
         // Users come after the ACLs and only with them, so that none can log in while a rule that denies is missing.
-        if (refusals.attempt("ACLs", () -> Workers.await(security.addAcls(first, change)))
-                .isEmpty()) {
-            refusals.advise("without their ACLs, users and quotas are not restored; --without-users leaves all out");
-            return notes;
-        }
+        var ofAcls = new Refusals();
+        ofAcls.run("ACLs", () -> Workers.await(security.addAcls(first, change)));
+        ofAcls.throwIfAny(
+                "no records are restored, because the cluster refuses the ACLs that protect them",
+                "--without-users leaves out users, ACLs and quotas");
         List<String> kept =
                 users.stream().map(UserCopy::name).filter(existing::contains).toList();
         if (!kept.isEmpty()) {
             notes.add("these users exist, keep their passwords, and get the backup's ACLs: " + String.join(", ", kept));
+        }
+        if (users.stream().anyMatch(user -> user.certificateTag() == 0 && !existing.contains(user.name()))) {
+            notes.add("restored users need new certificates, because any may have been revoked since the backup;"
+                    + " --keep-certificates accepts the old ones");
         }
         refusals.run("users", () -> restoreUsers(security, existing, withUser, change, refusals));
         refusals.run("quotas", () -> restoreQuotas(security, change, refusals));

@@ -414,10 +414,10 @@ class SecurityCommandsTest {
             others.start(1, id -> Map.of());
             Operator otherAdmin = adminOf(others, second);
             List<String> empty = access(otherAdmin);
-            assertThat(otherAdmin.run(restore)).containsPattern("users: .*saved");
+            assertThat(otherAdmin.run(restore)).contains("user saved, with its password", "DENY User:saved");
             assertThat(access(otherAdmin)).isEqualTo(empty);
 
-            otherAdmin.run(restore + " --apply");
+            otherAdmin.run(restore + " --apply --keep-certificates");
 
             assertThat(access(otherAdmin)).isEqualTo(access(admin));
             Operator saved = otherAdmin.with("RAFTLOG_USER", "saved").with("RAFTLOG_PASSWORD", PASSWORD);

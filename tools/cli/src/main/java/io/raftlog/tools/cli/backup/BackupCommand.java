@@ -18,6 +18,7 @@ import io.raftlog.tools.cli.command.Progress;
 import io.raftlog.tools.cli.command.Size;
 import io.raftlog.tools.cli.command.Subcommand;
 import io.raftlog.tools.cli.command.Topics;
+import io.raftlog.tools.mirror.TopicSelection;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -198,7 +199,10 @@ public final class BackupCommand extends Subcommand {
             without.add(PARTIAL);
         }
         if (topics.isEmpty() && !withoutUsers) {
-            needed.add(AccessCheck.onCluster(Operation.ALTER));
+            if (!await(admin().security().allows(AccessCheck.onCluster(Operation.ALTER)))) {
+                needed.add(AccessCheck.onCluster(Operation.DESCRIBE));
+                needed.add(AccessCheck.onCluster(Operation.CLUSTER_ACTION));
+            }
             needed.add(AccessCheck.onCluster(Operation.DESCRIBE_CONFIGS));
             without.add("to leave out users, ACLs and quotas:  --without-users");
         }
@@ -210,7 +214,10 @@ public final class BackupCommand extends Subcommand {
     }
 
     private List<String> visibleTopics() throws Exception {
-        return await(admin().listTopics()).stream().map(Topic::name).toList();
+        return await(admin().listTopics()).stream()
+                .map(Topic::name)
+                .filter(TopicSelection.ALL::includes)
+                .toList();
     }
 
     private Backup.Listener listener(Progress progress) {

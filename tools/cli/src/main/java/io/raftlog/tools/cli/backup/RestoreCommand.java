@@ -3,6 +3,9 @@ package io.raftlog.tools.cli.backup;
 import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.model.Acl.Operation;
+import io.raftlog.model.Acl.ResourceType;
+import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Names;
 import io.raftlog.protocol.ShellCommand;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -16,13 +19,17 @@ import io.raftlog.tools.backup.StoredBackup;
 import io.raftlog.tools.backup.TieredHistory;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Progress;
+import io.raftlog.tools.mirror.AccessCopy;
 import io.raftlog.tools.mirror.Mirror;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -41,8 +48,17 @@ public final class RestoreCommand extends ChangingSubcommand {
      * The command's output with {@code -o json}.
      *
      * @param applied whether the backup was restored, rather than only planned
+     * @param access each user, ACL and quota that is restored
+     * @param grants their digest, for {@code --grants}
+     * @param groupConfigs the settings that are restored, by group id
      */
-    record RestoreView(boolean applied, BackupView backup, List<Topic> topics) {
+    record RestoreView(
+            boolean applied,
+            BackupView backup,
+            List<Topic> topics,
+            List<String> access,
+            Optional<String> grants,
+            Map<String, Map<String, String>> groupConfigs) {
         /**
          * A topic of the restore.
          *
@@ -73,9 +89,10 @@ public final class RestoreCommand extends ChangingSubcommand {
                     Units.bytes(topic.bytes()),
                     topic.expiredBytes() == 0 ? null : Units.bytes(topic.expiredBytes())));
             lines.addAll(table.lines());
-            if (!backup.users().isEmpty()) {
-                lines.add("users: " + String.join(", ", backup.users()));
-            }
+            lines.addAll(access);
+            new TreeMap<>(groupConfigs)
+                    .forEach((group, configs) ->
+                            lines.add(Names.escaped("settings of group " + group + ": " + new TreeMap<>(configs))));
             if (topics.stream().anyMatch(topic -> topic.expiredBytes() > 0)) {
                 lines.add("expired records are deleted soon after. To keep them, restore with -c retention.ms=-1");
             }
@@ -129,6 +146,20 @@ public final class RestoreCommand extends ChangingSubcommand {
 
     @Option(names = "--without-users", description = "Leave out users, ACLs and quotas, as --topic does.")
     boolean withoutUsers;
+
+    @Option(
+            names = "--keep-certificates",
+            description =
+                    "Restored users accept the certificates that they had at the backup, even those revoked since.")
+    boolean keepCertificates;
+
+    @Option(
+            names = "--grants",
+            paramLabel = "DIGEST",
+            description = "Fail unless the users, ACLs and quotas are those of the plan that has printed this digest."
+                    + " Required if the cluster has other topics.")
+    @Nullable
+    String grants;
 
     @Option(
             names = "--tiered",
@@ -209,7 +240,14 @@ public final class RestoreCommand extends ChangingSubcommand {
                 client(),
                 backup,
                 new Restore.Options(
-                        Set.copyOf(topics), replicas, configs, resume, renames, skipInvalidBatches, !withoutUsers));
+                        Set.copyOf(topics),
+                        replicas,
+                        configs,
+                        resume,
+                        renames,
+                        skipInvalidBatches,
+                        !withoutUsers,
+                        keepCertificates));
         List<Planned> planned = restore.plan(this::say);
         Manifest manifest = backup.manifest();
         if (topics.isEmpty()
@@ -221,6 +259,12 @@ public final class RestoreCommand extends ChangingSubcommand {
         require(planned.stream()
                 .map(topic -> AccessCheck.onTopic(Operation.ALTER_CONFIGS, topic.name()))
                 .toList());
+        Optional<String> digest = restore.access().map(AccessCopy::digest);
+        if (digest.isPresent()) {
+            requirePlanned(
+                    digest.get(),
+                    restore.hasOtherTopics() || !visibility(ResourceType.TOPIC).showsAll(ResourceType.TOPIC));
+        }
         if (apply) {
             apply(restore, planned);
         } else {
@@ -229,9 +273,27 @@ public final class RestoreCommand extends ChangingSubcommand {
         RestoreView view = new RestoreView(
                 apply,
                 BackupView.of(restore.backup(), restore.access()),
-                planned.stream().map(RestoreView.Topic::of).toList());
-        output().print(view, it -> it.lines(command().with("--apply").toString()));
+                planned.stream().map(RestoreView.Topic::of).toList(),
+                restore.access().map(AccessCopy::lines).orElse(List.of()),
+                digest,
+                restore.backup().manifest().groupConfigs());
+        ShellCommand next = digest.isPresent() && grants == null ? command().with("--grants", digest.get()) : command();
+        output().print(view, it -> it.lines(next.with("--apply").toString()));
         restore.requireNoRefusals();
+    }
+
+    /** Whoever can write the backup may have changed it since the plan, and a schedule may have added a newer one. */
+    private void requirePlanned(String digest, boolean hasOtherTopics) {
+        if (grants == null ? apply && hasOtherTopics : !grants.equals(digest)) {
+            throw CommandFailure.of(
+                    ErrorCode.CHECK_FAILED,
+                    "nothing is restored, because the backup's users, ACLs and quotas "
+                            + (grants == null
+                                    ? "would apply to this cluster's other topics too"
+                                    : "differ from those of that plan"),
+                    "leave out --apply and --grants, read the plan, and run the command that it prints",
+                    "or leave them out:  --without-users");
+        }
     }
 
     private void apply(Restore restore, List<Planned> planned) throws Exception {
