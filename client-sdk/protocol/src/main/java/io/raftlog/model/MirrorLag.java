@@ -47,12 +47,17 @@ public record MirrorLag(
             records += Math.max(0, report.sourceEnd() - report.copied());
             lagMs = Math.max(lagMs, (isRecent ? report.reportedMs() : nowMs) - syncedMs);
             running &= isRecent;
-            stopped += report.stopped() ? 1 : 0;
+            stopped += report.needsOperator() ? 1 : 0;
             if (!report.problem().isEmpty()) {
                 problems.add(topic + "/" + partition + " " + report.problem());
             }
         }
         return new MirrorLag(topic, source, records, lagMs, running, stopped, problems);
+    }
+
+    /** Whether something is not copied: no mirror runs, an operator must act, or a problem has lasted for {@link #REPORT_TIMEOUT}. */
+    public boolean fails() {
+        return !running || stopped > 0 || (!problems.isEmpty() && lagMs >= REPORT_TIMEOUT.toMillis());
     }
 
     /** One word for a table. */

@@ -19,6 +19,9 @@ public record MirrorReport(
         String source, long sourceEnd, long copied, long reportedMs, long syncedMs, boolean stopped, String problem) {
     public static final String GROUP = "raftlog-mirror";
 
+    /** Begins the problem of a partition that is copied, while its mirror leaves out something else, such as the ACLs. */
+    private static final String INCOMPLETE = "has an incomplete mirror: ";
+
     private static final int FIELDS = 6;
     private static final int MAX_PROBLEM_LENGTH = 1_000;
 
@@ -39,6 +42,25 @@ public record MirrorReport(
         } catch (NumberFormatException e) {
             return Optional.empty();
         }
+    }
+
+    /** This report, with what its mirror leaves out. That of a stopped partition keeps its own problem. */
+    public MirrorReport withOmission(String omission) {
+        return stopped || omission.isEmpty()
+                ? this
+                : new MirrorReport(
+                        source,
+                        sourceEnd,
+                        copied,
+                        reportedMs,
+                        syncedMs,
+                        false,
+                        INCOMPLETE + omission + (problem.isEmpty() ? "" : ". It " + problem));
+    }
+
+    /** Whether the partition, or something else of its mirror, is not copied until an operator acts. */
+    public boolean needsOperator() {
+        return stopped || problem.startsWith(INCOMPLETE);
     }
 
     /** The metadata of the committed offset. */

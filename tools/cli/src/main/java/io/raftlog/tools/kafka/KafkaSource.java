@@ -12,6 +12,7 @@ import io.raftlog.record.RecordHeader;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.mirror.Comparison;
 import io.raftlog.tools.mirror.Fetcher;
+import io.raftlog.tools.mirror.MirrorStore;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Source;
 import io.raftlog.tools.mirror.TopicSelection;
@@ -500,24 +501,25 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
         return new KafkaFetcher(new ConsumerConfig(settings));
     }
 
-    /**
-     * Makes topics of a raftlog cluster refuse their producers. Returns when every node that responds has that metadata.
-     *
-     * @param marks the new {@code mirror.source} of each topic
-     */
-    public void fence(Map<String, String> marks) throws InterruptedException {
+    private static Map<ConfigResource, Collection<AlterConfigOp>> changesTo(Map<String, String> marks) {
         Map<ConfigResource, Collection<AlterConfigOp>> changes = new HashMap<>();
         marks.forEach((topic, mark) -> changes.put(
                 topicResource(topic),
                 List.of(new AlterConfigOp(
                         new ConfigEntry(TopicConfigs.MIRROR_SOURCE, mark), AlterConfigOp.OpType.SET))));
-        var validated = admin.incrementalAlterConfigs(changes, new AlterConfigsOptions().validateOnly(true))
+        return changes;
+    }
+
+    /** Throws unless the source would accept this {@link #fence}, and changes nothing. */
+    public void requireFence(Map<String, String> marks) throws InterruptedException {
+        var validated = admin.incrementalAlterConfigs(changesTo(marks), new AlterConfigsOptions().validateOnly(true))
                 .all();
         if (isDenied(validated)) {
             throw CommandFailure.of(
                     ErrorCode.NOT_AUTHORIZED,
-                    "the source denies the fence",
-                    "its user needs alter-configs on these topics");
+                    "nothing is promoted, because the source denies the fence",
+                    "give --from-profile a user with alter-configs on these topics and write on the topic "
+                            + MirrorStore.TOPIC + ", such as the one that mirrors to that cluster");
         }
         if (awaitUnless(validated.thenApply(done -> true), Set.of(InvalidConfigurationException.class))
                 .isEmpty()) {
@@ -525,7 +527,16 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
                     "--fence needs a source that is a raftlog cluster",
                     "stop the producers yourself, and leave it out");
         }
-        await(admin.incrementalAlterConfigs(changes).all().thenApply(done -> true));
+    }
+
+    /**
+     * Makes topics of a raftlog cluster refuse their producers. Returns when every node that responds has that metadata.
+     *
+     * @param marks the new {@code mirror.source} of each topic
+     */
+    public void fence(Map<String, String> marks) throws InterruptedException {
+        requireFence(marks);
+        await(admin.incrementalAlterConfigs(changesTo(marks)).all().thenApply(done -> true));
         var request = new DescribeConfigsRequestData();
         marks.keySet()
                 .forEach(topic -> request.resources()

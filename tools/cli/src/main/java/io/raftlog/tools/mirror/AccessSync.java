@@ -8,6 +8,7 @@ import io.raftlog.client.admin.Security;
 import io.raftlog.model.Acl;
 import io.raftlog.model.Quota;
 import io.raftlog.model.QuotaEntity;
+import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.Json;
 import io.raftlog.tools.mirror.AccessCopy.UserCopy;
 import java.nio.charset.StandardCharsets;
@@ -53,6 +54,12 @@ public final class AccessSync {
             List<String> outdatedUsers,
             List<String> missingLogins,
             List<String> kept) {
+        boolean revokes() {
+            return !outdatedUsers.isEmpty()
+                    || !removed.stream().allMatch(Acl::denies)
+                    || added.stream().anyMatch(Acl::denies);
+        }
+
         /** One line for each change. */
         public List<String> lines() {
             return Stream.of(
@@ -194,6 +201,10 @@ public final class AccessSync {
         }
         applied = own.isEmpty() && mode == ChangeMode.APPLY ? source : null;
         refusals.addAll(own);
+        // Unlike a refusal, this failure is not accepted by --partial.
+        if (!own.isEmpty() && mode == ChangeMode.APPLY && changes(source).revokes()) {
+            throw CommandFailure.failed("this cluster still allows what the source has revoked");
+        }
     }
 
     private void applyAcls(AccessCopy source, Changes changes, ChangeMode mode, Refusals refusals) throws Exception {

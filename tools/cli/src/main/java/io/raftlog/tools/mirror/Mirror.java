@@ -112,8 +112,8 @@ public final class Mirror implements AutoCloseable {
             List<Source.Group> groups,
             List<String> notes) {}
 
-    /** Further work of each round. */
-    public interface Task {
+    /** Copies users, ACLs and quotas, once in each round. */
+    public interface AccessTask {
         void run(Refusals refusals) throws Exception;
     }
 
@@ -135,6 +135,10 @@ public final class Mirror implements AutoCloseable {
     private static final int MAX_TAIL_READS = 16;
 
     private static final int MAX_NAMES = 5;
+
+    public static final String ACCESS_ENDED =
+            "users, ACLs and quotas are not copied, because a topic is promoted. Change them"
+                    + " here, and promote the other topics, or restart the mirror without --with-acls";
 
     /** Older offsets of groups are reported as a delay. */
     private static final Duration MAX_OFFSETS_AGE = Duration.ofSeconds(20);
@@ -173,6 +177,12 @@ public final class Mirror implements AutoCloseable {
 
     /** Whether a topic was promoted, so that the target has a life of its own. */
     private boolean isInUse;
+
+    /** Whether the current round has read both sides. */
+    private boolean hasObserved;
+
+    /** What the last round has left out; empty if nothing. It has no names, because the owners of all mirrored topics may read it. */
+    private String omission = "";
 
     /** The oldest checkpoint whose groups are not committed yet. */
     private @Nullable Checkpoint pending;
@@ -223,6 +233,7 @@ public final class Mirror implements AutoCloseable {
         TopicSync.Plans plans = topicSync.plan(
                 source.topics(options.topics(), unread), unread.isEmpty(), options.existing(), reports(), refusals);
         refusals.addAll(unread);
+        isInUse = plans.anyPromoted();
         Map<String, List<String>> topicsByNote = new TreeMap<>();
         for (TopicPlan plan : plans.topics()) {
             plan.settings()
@@ -251,6 +262,11 @@ public final class Mirror implements AutoCloseable {
                 notes);
     }
 
+    /** Whether the last plan or round has found a promoted topic. Users, ACLs and quotas are then not copied. */
+    public boolean isInUse() {
+        return isInUse;
+    }
+
     /** Joins the first few names. */
     public static String names(Collection<?> all) {
         return all.stream().limit(MAX_NAMES).map(String::valueOf).collect(Collectors.joining(", "))
@@ -268,14 +284,23 @@ public final class Mirror implements AutoCloseable {
     /**
      * Follows the source until the thread is interrupted. It outlasts failures of either side, and reports them.
      *
-     * @param task runs in each round in which a topic is mirrored, until one is promoted
+     * @param isPartial whether the operator has accepted that refused parts are left out
      */
-    public void follow(Task task) throws Exception {
+    public void follow(Optional<AccessTask> access, boolean isPartial) throws Exception {
         while (true) {
             long beganNanos = clock.nanoTime();
             var refusals = new Refusals();
-            String failure = attempt(() -> round(task, refusals));
+            hasObserved = false;
+            String failure = attempt(() -> round(refusals));
             refusals.lines().forEach(this::warn);
+            // A revocation must not wait for a round that has failed because of somebody's topic or group.
+            if (hasObserved) {
+                omission = access.isPresent() ? copyAccess(access.get(), isPartial) : "";
+                if (omission.isEmpty() && !isPartial && !refusals.isEmpty()) {
+                    omission =
+                            "topics or groups are refused. The mirror's output names them, and --partial accepts that";
+                }
+            }
             attempt(() -> report(failure));
             listener.onProgress(progress(!failure.isEmpty()));
             warned = warnings;
@@ -284,6 +309,20 @@ public final class Mirror implements AutoCloseable {
             long pauseNanos = Math.min(MAX_ROUND_PAUSE.toNanos(), clock.nanoTime() - beganNanos);
             clock.sleep(Duration.ofNanos(Math.max(pauseNanos, ROUND_INTERVAL.toNanos() - pauseNanos)));
         }
+    }
+
+    /** Returns what is left out, or an empty string. */
+    private String copyAccess(AccessTask task, boolean isPartial) throws Exception {
+        if (isInUse) {
+            warn(ACCESS_ENDED);
+            return ACCESS_ENDED;
+        }
+        var refusals = new Refusals();
+        String failure = attempt(() -> task.run(refusals));
+        refusals.lines().forEach(this::warn);
+        return failure.isEmpty() && (isPartial || refusals.isEmpty())
+                ? ""
+                : "users, ACLs or quotas are not copied. The mirror's output says why";
     }
 
     /** Returns why a step has failed, or an empty string. */
@@ -304,9 +343,10 @@ public final class Mirror implements AutoCloseable {
         }
     }
 
-    private void round(Task task, Refusals refusals) throws Exception {
+    private void round(Refusals refusals) throws Exception {
         moments.load();
         Checkpoint latest = observe(refusals);
+        hasObserved = true;
         leaderless = unavailable(latest);
         moments.take(latest);
         long deadline = clock.nanoTime() + SYNC_TIMEOUT.toNanos();
@@ -330,9 +370,6 @@ public final class Mirror implements AutoCloseable {
             momentSync.commit(ofMoment.get(), Map.of(), refusals);
         }
         moments.limitCompaction(partitions.values(), refusals);
-        if (!partitions.isEmpty() && !isInUse) {
-            task.run(refusals);
-        }
     }
 
     /** Reads the source, gives the target its topics, and copies their partitions from now on. */
@@ -354,7 +391,7 @@ public final class Mirror implements AutoCloseable {
         Existing existing = options.existing() == Existing.ADOPT ? Existing.REFUSE : options.existing();
         TopicSync.Plans plans = topicSync.plan(topics, unread.isEmpty(), existing, reports, refusals);
         List<TopicPlan> applied = topicSync.apply(plans.topics(), refusals);
-        isInUse |= plans.anyPromoted();
+        isInUse = plans.anyPromoted();
 
         var checkpoint = new Checkpoint(timeMs, groups, ranges, applied);
         track(checkpoint, reports);
@@ -510,6 +547,9 @@ public final class Mirror implements AutoCloseable {
     }
 
     private String delay() {
+        if (!omission.isEmpty()) {
+            return "incomplete: " + omission;
+        }
         if (!leaderless.isEmpty()) {
             return "no leader on the source for " + names(leaderless);
         }
@@ -524,9 +564,9 @@ public final class Mirror implements AutoCloseable {
     /** Commits a {@link MirrorReport} for each partition. {@code failure} is why the round has failed, if it has. */
     void report(String failure) throws Exception {
         Map<PartitionId, MirrorReport> reports = new HashMap<>(orphans);
-        partitions
-                .values()
-                .forEach(partition -> reports.put(partition.id(), partition.report(failure, delayOf(partition))));
+        partitions.forEach((name, partition) -> reports.put(
+                partition.id(),
+                partition.report(failure, delayOf(partition)).withOmission(name.partition() == 0 ? omission : "")));
         Workers.await(GroupSync.commit(
                 client.admin().copies(),
                 MirrorReport.GROUP,

@@ -6,6 +6,7 @@ import io.raftlog.client.Serdes;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.Topic;
 import io.raftlog.client.error.RefusedException;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.PartitionId;
 import io.raftlog.model.TopicPartition;
@@ -15,6 +16,7 @@ import io.raftlog.record.RecordBatch;
 import io.raftlog.tools.admin.output.Json;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,12 +30,12 @@ import java.util.zip.GZIPOutputStream;
 
 /**
  * What mirrors must remember beyond their process, in a compacted topic of the target. Each value is one record, so it is written whole or not
- * at all. The topic is created by the first write.
+ * at all. The topic is created by the first write, and nodes protect it as {@link InternalState}.
  *
  * <p>Confined to one thread.
  */
 public final class MirrorStore {
-    public static final String TOPIC = "__raftlog_mirror";
+    public static final String TOPIC = InternalState.MIRROR_TOPIC;
 
     /** Two mirrors may write a key out of order, so its recent values are kept. */
     private static final Duration RECENT = Duration.ofMinutes(10);
@@ -67,12 +69,19 @@ public final class MirrorStore {
                 byte[] key = CopiedLog.bytesOf(record.key());
                 byte[] value = CopiedLog.bytesOf(record.value());
                 if (key != null && value != null && new String(key, StandardCharsets.UTF_8).startsWith(prefix)) {
-                    try (var json = new GZIPInputStream(new ByteArrayInputStream(value))) {
-                        action.accept(Json.read(json.readAllBytes(), type));
-                    }
+                    decode(value, type).ifPresent(action);
                 }
             }
         });
+    }
+
+    /** The batch has passed its checksum, so a value that cannot be decoded is not of a mirror. It must not block a promotion. */
+    private static <T> Optional<T> decode(byte[] value, Class<T> type) {
+        try (var json = new GZIPInputStream(new ByteArrayInputStream(value))) {
+            return Optional.of(Json.read(json.readAllBytes(), type));
+        } catch (IOException | IllegalArgumentException foreign) {
+            return Optional.empty();
+        }
     }
 
     private Optional<Topic> find() throws Exception {

@@ -34,7 +34,8 @@ final class TopicSync {
      * The topics of one round.
      *
      * @param orphans the mirrored topics whose source is gone, each with the reason
-     * @param anyPromoted whether a topic of the source takes producers on the target
+     * @param anyPromoted whether a topic of the source takes producers on the target. One that the source has deleted counts only if no
+     *     topic is mirrored any more, because a standby may keep such a topic
      * @param onlyOnTarget the selected topics that the source lacks, and that are no mirrors
      */
     record Plans(List<TopicPlan> topics, Map<Topic, String> orphans, boolean anyPromoted, List<String> onlyOnTarget) {}
@@ -73,13 +74,13 @@ final class TopicSync {
         Map<String, TopicPlan> plans = new TreeMap<>();
         Map<Topic, String> orphans = new LinkedHashMap<>();
         List<Source.Topic> missing = new ArrayList<>();
-        boolean anyFenced = false;
+        boolean anyPromoted = false;
         for (Source.Topic topic : topics) {
             Topic copy = copies.remove(nameOf(topic));
             String mark = copy == null ? "" : MirrorMarks.withoutSuffix(copy);
             // Between a fence and the promotion, each side is a mirror of the other.
             if (isMirrorOfTarget(topic) && !mark.equals(markOf(topic))) {
-                anyFenced = true;
+                anyPromoted |= copy != null && mark.isEmpty() && isMirrorOf(topic, copy);
                 continue;
             }
             if (copy == null) {
@@ -104,10 +105,15 @@ final class TopicSync {
         if (created.size() < missing.size()) {
             refusals.advise("--config KEY=VALUE gives the topics another setting");
         }
+        anyPromoted |= plans.values().stream().anyMatch(plan -> plan.action() == Action.PROMOTED)
+                || (plans.values().stream().allMatch(plan -> plan.action() == Action.CREATE)
+                        && copies.values().stream()
+                                .anyMatch(
+                                        copy -> options.topics().includes(copy.name()) && wasPromoted(copy, reports)));
         return new Plans(
                 List.copyOf(plans.values()),
                 orphans,
-                anyFenced || plans.values().stream().anyMatch(plan -> plan.action() == Action.PROMOTED),
+                anyPromoted,
                 copies.values().stream()
                         .filter(copy -> complete && MirrorStatus.sourceOf(copy).isEmpty())
                         .map(Topic::name)
@@ -123,7 +129,6 @@ final class TopicSync {
             Map<PartitionId, MirrorReport> reports,
             Refusals refusals) {
         String mark = MirrorStatus.sourceOf(copy);
-        MirrorReport report = reports.get(new PartitionId(copy.id(), 0));
         String refusal;
         if (copy.hidesConfigs()) {
             refusal = "hides its settings from this user";
@@ -156,7 +161,7 @@ final class TopicSync {
                             : Action.FOLLOW);
         } else if (!mark.isEmpty()) {
             refusal = "is a mirror of " + mark;
-        } else if (existing == Mirror.Existing.REFUSE && report != null && isOfSource(report.source())) {
+        } else if (existing == Mirror.Existing.REFUSE && wasPromoted(copy, reports)) {
             return Optional.of(Action.PROMOTED);
         } else if (options.existing() == Mirror.Existing.ADOPT
                 && copy.partitions().size() > topic.partitions()) {
@@ -181,6 +186,17 @@ final class TopicSync {
                 "choose other topics with --topic, or delete it there:  "
                         + ShellCommand.of("topic delete", copy.name()));
         return Optional.empty();
+    }
+
+    private boolean wasPromoted(Topic copy, Map<PartitionId, MirrorReport> reports) {
+        MirrorReport report = reports.get(new PartitionId(copy.id(), 0));
+        return MirrorStatus.sourceOf(copy).isEmpty() && report != null && isOfSource(report.source());
+    }
+
+    private boolean isMirrorOf(Source.Topic topic, Topic original) {
+        return topic.configs()
+                .getOrDefault(TopicConfigs.MIRROR_SOURCE, "")
+                .startsWith(MirrorMarks.of(client.clusterId(), original.id()));
     }
 
     /** After a promotion with a fence, the old source follows this cluster. Its topics must not come back. */

@@ -3,17 +3,22 @@ package io.raftlog.tools.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.client.admin.Admin;
+import io.raftlog.model.MirrorLag;
 import io.raftlog.model.TopicPartition;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.topic.MirrorStatus;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The source has a group that has read {@code input} and written {@code output}. */
 class MirrorRoundsTest {
@@ -72,12 +77,50 @@ class MirrorRoundsTest {
         run.source.commit("billing", INPUT, 10);
         run.follow(mirror, Duration.ofMinutes(1));
 
+        assertThat(status()).allSatisfy(lag -> {
+            assertThat(lag.lagMs()).isGreaterThan(50_000);
+            assertThat(lag.problems()).singleElement().asString().contains("the offsets of groups are");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"source.groups", "access"})
+    void aMirrorThatKeepsFailingFailsItsStatus(String failing) throws Exception {
+        run.access = Optional.of(refusals -> run.beforeStep.accept("access"));
+        run.follow(mirror, SOME_ROUNDS);
+        assertThat(status()).isNotEmpty().noneMatch(MirrorLag::fails);
+
+        run.beforeStep = step -> {
+            if (step.equals(failing)) {
+                throw CommandFailure.of(ErrorCode.NOT_AUTHORIZED, "the source denies a request");
+            }
+        };
+        run.follow(mirror, MirrorLag.REPORT_TIMEOUT.plus(SOME_ROUNDS));
+        assertThat(status()).allMatch(MirrorLag::fails);
+
+        run.beforeStep = step -> {};
+        run.follow(mirror, SOME_ROUNDS);
+        assertThat(status()).noneMatch(MirrorLag::fails);
+    }
+
+    @Test
+    void aRoundThatFailsAfterItsTopicsStillCopiesRevocations() throws Exception {
+        run.access = Optional.of(refusals -> run.steps.add("access"));
+        run.beforeStep = step -> {
+            if (step.equals("listGroups")) {
+                throw CommandFailure.of(ErrorCode.TIMED_OUT, "the groups are unavailable");
+            }
+        };
+
+        run.follow(mirror, SOME_ROUNDS);
+
+        assertThat(run.warnings).contains("the groups are unavailable; retrying");
+        assertThat(run.steps).contains("access");
+    }
+
+    private List<MirrorLag> status() throws Exception {
         Admin target = run.target.admin();
-        assertThat(MirrorStatus.of(target, target.copies().topics().get(), run).get())
-                .allSatisfy(lag -> {
-                    assertThat(lag.lagMs()).isGreaterThan(50_000);
-                    assertThat(lag.problems()).singleElement().asString().contains("the offsets of groups are");
-                });
+        return MirrorStatus.of(target, target.copies().topics().get(), run).get();
     }
 
     @Test

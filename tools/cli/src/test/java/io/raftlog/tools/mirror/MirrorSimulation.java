@@ -53,6 +53,9 @@ final class MirrorSimulation implements MirrorClock {
     /** Is told of each call of the target after it has taken effect. It may throw. */
     Consumer<String> afterRequest = step -> {};
 
+    /** What the mirrors do for users, ACLs and quotas. */
+    Optional<Mirror.AccessTask> access = Optional.empty();
+
     /** The names of the methods that were called, and {@code sleep}. */
     final List<String> steps = new ArrayList<>();
 
@@ -75,7 +78,7 @@ final class MirrorSimulation implements MirrorClock {
     void follow(Mirror mirror, Duration duration) throws Exception {
         interruptAfter(duration);
         try {
-            mirror.follow(refusals -> {});
+            mirror.follow(access, false);
         } catch (InterruptedException expected) {
             interruptAt = null;
         }

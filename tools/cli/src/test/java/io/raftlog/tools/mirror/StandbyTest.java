@@ -181,7 +181,7 @@ class StandbyTest {
         Following(Site from, RaftlogClient target, String pattern) {
             mirror = new Mirror(target, sourceOf(from, pattern), options(pattern, Mirror.Existing.REFUSE), this);
             task = new FutureTask<>(() -> {
-                mirror.follow(refusals -> {});
+                mirror.follow(Optional.empty(), false);
                 return null;
             });
             thread = new Thread(task);

@@ -3,6 +3,7 @@ package io.raftlog.tools.admin.topic;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.Copies.CommittedOffset;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.metadata.InternalState;
 import io.raftlog.metadata.TopicConfigs;
 import io.raftlog.model.MirrorLag;
 import io.raftlog.model.MirrorReport;
@@ -24,6 +25,11 @@ public final class MirrorStatus {
         return (topic.hidesConfigs() ? topic.effectiveConfigs() : topic.configs())
                 .getOrDefault(TopicConfigs.MIRROR_SOURCE, "")
                 .trim();
+    }
+
+    /** Whether a restore is filling the topic, or was interrupted. No mirror reports on such a topic. */
+    public static boolean isBeingRestored(Topic topic) {
+        return InternalState.isRestoreMark(sourceOf(topic));
     }
 
     /**

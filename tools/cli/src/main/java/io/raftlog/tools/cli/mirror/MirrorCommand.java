@@ -2,6 +2,7 @@ package io.raftlog.tools.cli.mirror;
 
 import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.MirrorReport;
 import io.raftlog.model.SecurityMode;
@@ -9,6 +10,7 @@ import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.output.Table;
+import io.raftlog.tools.admin.topic.MirrorStatus;
 import io.raftlog.tools.cli.command.Size;
 import io.raftlog.tools.kafka.KafkaSource;
 import io.raftlog.tools.mirror.AccessSync;
@@ -26,6 +28,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
@@ -151,7 +154,13 @@ public final class MirrorCommand extends SourceSubcommand {
         if (rate != null && rate.bytes() < 1) {
             throw CommandFailure.usage("--max-rate must be above 0");
         }
-        requireTopics(source);
+        // A topic that was deleted on the source stops only its own copy.
+        requireTopics(
+                source,
+                await(admin().copies().topics()).stream()
+                        .filter(topic -> MirrorStatus.sourceOf(topic).startsWith(source.id() + "/"))
+                        .map(Topic::name)
+                        .toList());
         var options = new Mirror.Options(
                 selection(),
                 Map.of(),
@@ -171,19 +180,22 @@ public final class MirrorCommand extends SourceSubcommand {
             requirePermissions(plan, withAcls || full.hasMoments());
             notes.addAll(plan.notes());
             notes.addAll(GroupSync.repeatedJobs(plan.groups(), plan.ranges()));
-            List<String> access = planAccess(source, accessSync, notes, refusals);
-            boolean begins = apply && (partial || refusals.isEmpty());
+            List<String> access = planAccess(source, mirror, accessSync, notes, refusals);
+            // Any user can make a topic that is refused. That must not keep a restarted mirror from copying the rest.
+            boolean resumes = apply
+                    && !adopt
+                    && plan.topics().stream().anyMatch(topic -> topic.action() == TopicPlan.Action.FOLLOW);
+            boolean begins = resumes || (apply && (partial || refusals.isEmpty()));
             List<TailFile.Cut> cuts = adopt ? adopt(source, plan, begins, notes) : List.of();
             output().print(
                             view(begins, source, plan, access, cuts, notes),
                             view -> view.lines((apply ? command() : command().with("--apply")).toString()));
-            requireComplete(refusals, "these parts cannot be mirrored");
+            if (!resumes) {
+                requireComplete(refusals, "these parts cannot be mirrored");
+            }
             if (apply) {
-                mirror.follow(each -> {
-                    if (withAcls) {
-                        accessSync.apply(access(source, note -> {}), ChangeMode.APPLY, each);
-                    }
-                });
+                Mirror.AccessTask task = each -> accessSync.apply(access(source, note -> {}), ChangeMode.APPLY, each);
+                mirror.follow(withAcls ? Optional.of(task) : Optional.empty(), partial);
             }
         } catch (InterruptedException e) {
             return ExitCode.INTERRUPTED;
@@ -219,8 +231,9 @@ public final class MirrorCommand extends SourceSubcommand {
     private void requirePermissions(Mirror.Plan plan, boolean usesStore)
             throws ExecutionException, InterruptedException {
         List<AccessCheck> needed = new ArrayList<>(List.of(AccessCheck.onGroup(Operation.READ, MirrorReport.GROUP)));
+        needed.add(AccessCheck.onTopic(Operation.WRITE, MirrorStore.TOPIC));
         if (usesStore) {
-            Stream.of(Operation.CREATE, Operation.READ, Operation.WRITE)
+            Stream.of(Operation.CREATE, Operation.READ)
                     .forEach(operation -> needed.add(AccessCheck.onTopic(operation, MirrorStore.TOPIC)));
         }
         for (Operation operation : ON_TOPICS) {
@@ -233,10 +246,15 @@ public final class MirrorCommand extends SourceSubcommand {
         require(needed);
     }
 
-    private List<String> planAccess(KafkaSource source, AccessSync sync, List<String> notes, Refusals refusals)
+    private List<String> planAccess(
+            KafkaSource source, Mirror mirror, AccessSync sync, List<String> notes, Refusals refusals)
             throws Exception {
         if (!withAcls) {
             notes.add("ACLs and quotas are not copied; --with-acls copies them");
+            return List.of();
+        }
+        if (mirror.isInUse()) {
+            notes.add(Mirror.ACCESS_ENDED);
             return List.of();
         }
         AccessSync.Access access = access(source, notes::add);

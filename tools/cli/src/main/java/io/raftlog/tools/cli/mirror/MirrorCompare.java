@@ -35,7 +35,7 @@ final class MirrorCompare extends SourceSubcommand {
 
     @Override
     ExitCode run(KafkaSource source) throws Exception {
-        requireTopics(source);
+        requireTopics(source, List.of());
         var refusals = new Refusals();
         List<String> notes = new ArrayList<>();
         Comparison.Result records = new Comparison(

@@ -1,6 +1,8 @@
 package io.raftlog.tools.cli.mirror;
 
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.Topic;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.MirrorLag;
 import io.raftlog.model.MirrorReport;
@@ -16,6 +18,7 @@ import io.raftlog.tools.mirror.GroupSync;
 import io.raftlog.tools.mirror.Mirror;
 import io.raftlog.tools.mirror.MirrorClock;
 import io.raftlog.tools.mirror.MirrorMarks;
+import io.raftlog.tools.mirror.MirrorStore;
 import io.raftlog.tools.mirror.Promotion;
 import io.raftlog.tools.mirror.Refusals;
 import io.raftlog.tools.mirror.Source;
@@ -44,7 +47,8 @@ import picocli.CommandLine.Option;
                 "End the mirroring of topics, so that they take producers. Shows what would be promoted; --apply does it.",
         footer = {
             "",
-            "Stop the source's producers first. The command waits until the source has been quiet for 10 s, and copies the rest.",
+            "Stop the source's producers first. A raftlog source is fenced: its topics become mirrors of this cluster, and refuse them.",
+            "The command waits until the source has been quiet for 10 s, and copies the rest.",
             "Then restart the clients with this cluster's address. Running clients keep state that is valid only on the source."
         })
 final class MirrorPromote extends SourceSubcommand {
@@ -84,7 +88,7 @@ final class MirrorPromote extends SourceSubcommand {
     @Option(
             names = "--fence",
             description =
-                    "First make the topics of a raftlog source refuse producers. They become mirrors of this cluster.")
+                    "Fail unless the source can be fenced. Default: fence a source that is known to be a raftlog.")
     boolean fence;
 
     @Option(names = "--force", description = "Promote without the source. The lag is lost.")
@@ -209,17 +213,25 @@ final class MirrorPromote extends SourceSubcommand {
                         "nothing is promoted, because the source no longer has the original of " + Mirror.names(gone),
                         "promote the other topics with --topic, or these as they are with --force");
             }
+            Map<String, String> marks = mirrored.stream()
+                    .collect(Collectors.toMap(Topic::name, topic -> MirrorMarks.of(client().clusterId(), topic.id())));
+            boolean fences =
+                    fence || fromProfile != null || !source.raftlogAddresses().isEmpty();
+            if (fences && !apply) {
+                source.requireFence(marks);
+                notes.add("the source's topics will refuse producers, and become mirrors of this cluster");
+            } else if (!fences && !source.isPlaintext()) {
+                notes.add("the source is taken for a Kafka, which cannot be fenced; for a raftlog, add --from-profile");
+            }
             Map<String, List<Long>> ends = new TreeMap<>();
             if (apply) {
-                if (fence) {
-                    source.fence(mirrored.stream()
-                            .collect(Collectors.toMap(
-                                    Topic::name, topic -> MirrorMarks.of(client().clusterId(), topic.id()))));
+                if (fences) {
+                    source.fence(marks);
                     say(
                             "the source refuses producers; if this command fails, run it again, or undo that there with mirror promote --force");
                 }
                 say("waiting until the source has been quiet for " + Promotion.QUIET_PERIOD.toSeconds() + " s");
-                Promotion.promote(mirror, admin(), names, fence)
+                Promotion.promote(mirror, admin(), names, fences)
                         .forEach((partition, end) -> ends.computeIfAbsent(partition.topic(), topic -> new ArrayList<>())
                                 .add(end));
             }
@@ -262,6 +274,8 @@ final class MirrorPromote extends SourceSubcommand {
                 .filter(topic -> !MirrorStatus.sourceOf(topic).isEmpty()
                         && MirrorStatus.sourceOf(topic).startsWith(prefix))
                 .filter(topic -> selection().includes(topic.name()))
+                // The topic of an interrupted restore is incomplete, so it must be named.
+                .filter(topic -> !MirrorStatus.isBeingRestored(topic) || topics.contains(topic.name()))
                 .toList();
         List<String> unknown =
                 selection().unmatched(mirrored.stream().map(Topic::name).collect(Collectors.toSet()));
@@ -271,6 +285,10 @@ final class MirrorPromote extends SourceSubcommand {
                     (unknown.isEmpty() ? "no topic is a mirror" : Mirror.names(unknown) + " is no mirror")
                             + (prefix.isEmpty() ? "" : " of this source"),
                     "see the mirrored topics:  raftlog mirror status");
+        }
+        if (!mirrored.stream().allMatch(MirrorStatus::isBeingRestored)) {
+            // Otherwise the source could be fenced for a promotion that is then refused.
+            require(List.of(AccessCheck.onTopic(Operation.WRITE, MirrorStore.TOPIC)));
         }
         return mirrored;
     }

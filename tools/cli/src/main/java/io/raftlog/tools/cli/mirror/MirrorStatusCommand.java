@@ -1,6 +1,7 @@
 package io.raftlog.tools.cli.mirror;
 
 import io.raftlog.client.admin.AccessCheck;
+import io.raftlog.client.admin.Topic;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.Acl.ResourceType;
 import io.raftlog.model.MirrorLag;
@@ -22,7 +23,7 @@ import picocli.CommandLine.Command;
         description = "Show how far the mirrored topics are behind. It needs neither the source nor a running mirror.",
         footer = {
             "",
-            "Exit code 5 if a partition has stopped, or if no mirror has reported in the last 20 s.",
+            "Exit code 5 if anything is no longer copied, such as a partition or the ACLs, or if no mirror has reported in the last 20 s.",
             "Otherwise 6 if you may not describe all topics."
         })
 final class MirrorStatusCommand extends Subcommand {
@@ -37,14 +38,16 @@ final class MirrorStatusCommand extends Subcommand {
 
     @Override
     protected ExitCode run() throws Exception {
-        List<MirrorLag> lags =
-                await(MirrorStatus.of(admin(), await(admin().copies().topics()), InstantSource.system()));
+        List<Topic> topics = await(admin().copies().topics()).stream()
+                .filter(topic -> !MirrorStatus.isBeingRestored(topic))
+                .toList();
+        List<MirrorLag> lags = await(MirrorStatus.of(admin(), topics, InstantSource.system()));
         printList(
                 lags,
                 MirrorStatusCommand::lines,
                 "no topic is mirrored; begin with:  raftlog mirror --from kafka1:9092",
                 visibility(ResourceType.TOPIC));
-        if (lags.stream().anyMatch(lag -> !lag.running() || lag.stopped() > 0)) {
+        if (lags.stream().anyMatch(MirrorLag::fails)) {
             return ExitCode.CHECK_FAILED;
         }
         require(List.of(AccessCheck.onAllTopics(Operation.DESCRIBE)));

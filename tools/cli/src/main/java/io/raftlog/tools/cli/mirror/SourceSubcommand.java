@@ -2,7 +2,10 @@ package io.raftlog.tools.cli.mirror;
 
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
+import io.raftlog.client.admin.AccessCheck;
+import io.raftlog.client.admin.Security;
 import io.raftlog.client.error.RaftlogException;
+import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.tools.admin.Units;
 import io.raftlog.tools.admin.output.CommandFailure;
@@ -33,6 +36,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -158,7 +162,14 @@ abstract class SourceSubcommand extends ChangingSubcommand {
                     .withRequestTimeout(global().timeout);
         }
         try {
-            return new RaftlogSource(source, connect(source, config), selection());
+            RaftlogClient raftlog = connect(source, config);
+            Security security = raftlog.admin().security();
+            if (!await(security.allows(AccessCheck.onCluster(Operation.CLUSTER_ACTION)))
+                    && !await(security.allows(AccessCheck.onCluster(Operation.ALTER)))) {
+                notes.accept("the source's user lacks cluster-action on the cluster, so it gets few consistent moments"
+                        + " while transactions commit; see docs/how-to/standby.md");
+            }
+            return new RaftlogSource(source, raftlog, selection());
         } catch (RaftlogException e) {
             notes.accept("the source's client port cannot be used" + without + ": " + e.getMessage());
             return source;
@@ -220,12 +231,12 @@ abstract class SourceSubcommand extends ChangingSubcommand {
         }
     }
 
-    /** Throws unless the source has each topic that {@code --topic} names. */
-    final void requireTopics(KafkaSource source) throws InterruptedException {
+    /** Throws unless the source has each topic that {@code --topic} names, except for those that are excused. */
+    final void requireTopics(KafkaSource source, List<String> excused) throws InterruptedException {
         var denied = new Refusals();
         if (!topics.isEmpty()) {
-            Set<String> found = source.topics(selection(), denied).stream()
-                    .map(Source.Topic::name)
+            Set<String> found = Stream.concat(
+                            source.topics(selection(), denied).stream().map(Source.Topic::name), excused.stream())
                     .collect(Collectors.toSet());
             if (denied.isEmpty()) {
                 requireComplete(selection().unmatched(found).stream()
