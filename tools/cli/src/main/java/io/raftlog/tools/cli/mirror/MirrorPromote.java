@@ -215,8 +215,7 @@ final class MirrorPromote extends SourceSubcommand {
             }
             Map<String, String> marks = mirrored.stream()
                     .collect(Collectors.toMap(Topic::name, topic -> MirrorMarks.of(client().clusterId(), topic.id())));
-            boolean fences =
-                    fence || fromProfile != null || !source.raftlogAddresses().isEmpty();
+            boolean fences = fence || fromProfile != null || source.isRaftlog();
             if (fences && !apply) {
                 source.requireFence(marks);
                 notes.add("the source's topics will refuse producers, and become mirrors of this cluster");
