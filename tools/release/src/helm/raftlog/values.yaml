@@ -95,6 +95,8 @@ backup:
   schedule: "0 3 * * *"
   # The number of backups to keep.
   keep: 7
+  # An existing secret with backup.profile, the login of a user with --export. Required.
+  profileSecret: ""
   # An existing secret with variables, such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_ENDPOINT_URL.
   secret: ""
   # An existing account with a role for the bucket. Empty: that of the nodes.

@@ -39,8 +39,8 @@ spec:
               env:
                 - name: RAFTLOG_BOOTSTRAP
                   value: {{ include "raftlog.domain" . }}:9401
-                - name: RAFTLOG_SECURITY_FILE
-                  value: /etc/raftlog/keys/cluster.pem
+                - name: RAFTLOG_PROFILE
+                  value: /etc/raftlog/login/backup.profile
                 {{- if .Values.certManager.issuerRef }}
                 - name: RAFTLOG_CA_FILE
                   value: /etc/raftlog/tls/tls.crt
@@ -52,7 +52,7 @@ spec:
               resources: {{- toYaml $backup.resources | nindent 16 }}
               securityContext: {{- toYaml .Values.securityContext | nindent 16 }}
               volumeMounts:
-                - {name: keys, mountPath: /etc/raftlog/keys, readOnly: true}
+                - {name: login, mountPath: /etc/raftlog/login, readOnly: true}
                 {{- if .Values.certManager.issuerRef }}
                 - {name: tls, mountPath: /etc/raftlog/tls, readOnly: true}
                 {{- end }}
@@ -64,11 +64,12 @@ spec:
                 {{- toYaml . | nindent 16 }}
                 {{- end }}
           volumes:
-            - name: keys
-              secret: {secretName: {{ .Values.keysSecret | quote }}, defaultMode: 0440}
+            # The cluster's keys stay out of this pod, because they are the admin's login.
+            - name: login
+              secret: {secretName: {{ required "backup.profileSecret must name a secret with the backup's login; see docs/how-to/backup.md" $backup.profileSecret | quote }}, defaultMode: 0440}
             {{- if .Values.certManager.issuerRef }}
             - name: tls
-              secret: {secretName: {{ $name }}-tls, defaultMode: 0440}
+              secret: {secretName: {{ $name }}-tls, defaultMode: 0440, items: [{key: tls.crt, path: tls.crt}]}
             {{- end }}
             - name: home
               emptyDir: {}

@@ -28,7 +28,7 @@ class HelmPodsTest {
                 Chart.SOURCE,
                 "events",
                 "--set=spread=hosts,podSecurityContext.runAsUser=1000680000,podSecurityContext.fsGroup=1000680000",
-                "--set=backup.to=s3://archive/raftlog,backup.secret=bucket",
+                "--set=backup.to=s3://archive/raftlog,backup.secret=bucket,backup.profileSecret=login",
                 // Platforms give their pods a proxy, which does not reach the nodes.
                 "--set=extraEnv[0].name=http_proxy,extraEnv[0].value=http://127.0.0.1:1");
         try (NetworkHosts hosts = NetworkHosts.on(folder, 3)) {
@@ -60,6 +60,12 @@ class HelmPodsTest {
 
             assertThat(pods.pod(2).exec("raftlog consume orders -e")).isEqualTo("hello\n");
 
+            pods.pod(2).exec("""
+                    echo a-password-of-the-backup >/tmp/password
+                    raftlog user create backup --export --password-from /tmp/password
+                    raftlog user config backup --for raftlog --password-from /tmp/password --to /tmp/backup.profile
+                    """);
+            pods.createSecret("login", Map.of("backup.profile", pods.pod(2).exec("cat /tmp/backup.profile")));
             pods.createSecret("bucket", S3Servers.environment(S3Servers.startOn(hosts, "rl2", folder)));
             assertThat(pods.startJob(chart.only("CronJob")).awaitEnd()).isZero();
             assertThat(folder.resolve("s3/archive/raftlog/records")).isNotEmptyDirectory();

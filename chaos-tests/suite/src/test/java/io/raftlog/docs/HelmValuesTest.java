@@ -84,7 +84,7 @@ class HelmValuesTest {
                 external: {type: LoadBalancer, host: "node-{id}.example.com"}
                 certManager: {issuerRef: {name: ca}}
                 podMonitor: {secret: metrics}
-                backup: {to: "s3://archive"}
+                backup: {to: "s3://archive", profileSecret: login}
                 """);
 
         assertThat(chart.objects()).allSatisfy(object -> {
@@ -103,6 +103,20 @@ class HelmValuesTest {
             assertThat(chart.only("StatefulSet").at(immutable))
                     .isEqualTo(plain.only("StatefulSet").requiredAt(immutable));
         }
+    }
+
+    @Test
+    void aBackupHasNoKeyOfTheCluster() throws Exception {
+        JsonNode job = render("""
+                certManager: {issuerRef: {name: ca}}
+                backup: {to: "s3://archive", profileSecret: login}
+                """).only("CronJob");
+
+        assertThat(job.findValuesAsString("secretName"))
+                .hasSize(2)
+                .contains("login")
+                .doesNotContain("raftlog-keys");
+        assertThat(job.findValuesAsString("key")).containsExactly("tls.crt");
     }
 
     @Test

@@ -97,10 +97,11 @@ class PackageTest {
     /** Follows the how-to, with an S3 server on the first machine. */
     private void backUp(NetworkHosts hosts, SystemdHost host) throws IOException {
         String endpoint = S3Servers.startOn(hosts, "rl1", folder);
-        Matcher file = Pattern.compile("(?ms)^```text\n(RAFTLOG_BACKUP=.*?)^```$")
+        Matcher file = Pattern.compile("(?ms)^```sh\n(head -c .*?)^```$.*?^```text\n(RAFTLOG_BACKUP=.*?)^```$")
                 .matcher(Repository.read("docs/how-to/backup.md"));
         assertThat(file.find()).isTrue();
-        var variables = new StringBuilder(file.group(1));
+        host.run(file.group(1));
+        var variables = new StringBuilder(file.group(2));
         S3Servers.environment(endpoint).forEach((name, value) -> variables.append(name + "=" + value + "\n"));
         host.download(Files.writeString(folder.resolve("raftlog-backup"), variables));
 

@@ -284,7 +284,13 @@ class SecuredStandbyTest {
     @LongRunning("dozens of logins")
     void anExportChangesNothingAndItsRestoreRevivesNoCertificate() throws Exception {
         Operator eve = east.create("eve", "");
-        Operator exporter = east.as("source");
+        Operator admin = east.admin().withInput("a-password-of-the-backup\n");
+        admin.run("user create backup --no-password --export");
+        admin.run("user password backup --password-from -");
+        Files.writeString(
+                folder.resolve(east.profile("backup")),
+                admin.run("user config backup --for raftlog --password-from -"));
+        Operator exporter = east.as("backup");
         east.admin().run("topic create saved -p 1");
         east.admin().withInput("first\n").run("produce saved");
         for (String change : List.of(
@@ -293,7 +299,7 @@ class SecuredStandbyTest {
                 "topic alter saved -c retention.ms=1",
                 "topic delete saved --yes",
                 "topic create more",
-                "acl add source all cluster",
+                "acl add backup all cluster",
                 "user delete eve --yes",
                 "quota set eve --produce 1MB")) {
             exporter.withInput("second\n").fails(DENIED, change);
