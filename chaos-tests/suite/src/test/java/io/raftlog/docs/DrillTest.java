@@ -318,7 +318,7 @@ class DrillTest {
         east.startAll();
         long before = receivedBytes();
         office.run("systemd-run --unit way-back --same-dir "
-                + towardsEast("mirror --adopt --with-acls --save-to east-tails --apply"));
+                + towardsEast("mirror --adopt --with-acls --save-to east-tails --apply", "west-source"));
         NetworkHosts.await(
                 "the way back",
                 () -> office.run("systemctl is-active way-back; journalctl --unit way-back")
@@ -341,7 +341,7 @@ class DrillTest {
 
     private void switchBack() throws IOException {
         application.kill();
-        assertThat(show(office.run(towardsEast("mirror promote --fence --apply"))))
+        assertThat(show(office.run(towardsEast("mirror promote --apply", "west-target"))))
                 .contains("promoted 4 topics");
         office.run("systemctl stop way-back");
         startApplication("third", east.domain());
@@ -357,8 +357,10 @@ class DrillTest {
                 .startsWith("equal");
     }
 
-    private String towardsEast(String command) {
-        return as("east-target", "raftlog " + command + " --from rl4:9092 --from-profile ./west-source.profile");
+    private String towardsEast(String command, String profileOfWest) {
+        return as(
+                "east-target",
+                "raftlog " + command + " --from rl4:9092 --from-profile ./" + profileOfWest + ".profile");
     }
 
     private void assertEachOrderIsProcessedOnce(String site) throws IOException {
