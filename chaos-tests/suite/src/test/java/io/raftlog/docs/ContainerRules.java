@@ -32,8 +32,9 @@ class ContainerRules {
     private Path folder;
 
     @Test
-    void withoutSettingsTheImageIsASingleNodeForPublishedPorts() throws Exception {
-        NodeConfig config = NodeConfig.load(null, throughEntrypoint(Map.of(), "server start"), Map.of());
+    void withSecurityOffTheImageIsASingleNodeForPublishedPorts() throws Exception {
+        NodeConfig config =
+                NodeConfig.load(null, throughEntrypoint(Map.of("RAFTLOG_SECURITY", "off"), "server start"), Map.of());
 
         assertThat(config.foundingNodes()).hasSize(1);
         assertThat(config.topicDefaults().replicationFactor()).isEqualTo(1);
@@ -42,6 +43,19 @@ class ContainerRules {
         assertThat(config.kafka().orElseThrow().listeners().get(0).advertised())
                 .contains(NodeAddress.parse("127.0.0.1:9092"));
         assertThat(openPorts(config)).containsExactlyInAnyOrder(9092, 9400, 9401, 9480);
+        assertThat(config.console().orElseThrow().access()).isEqualTo("status");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"server start", "await-advertise"})
+    void withoutSettingsTheImageSaysInOneLineHowToChoose(String arguments) throws Exception {
+        Process process = entrypoint(Map.of(), arguments).start();
+
+        assertThat(process.errorReader(UTF_8).lines())
+                .singleElement()
+                .asString()
+                .contains("-e RAFTLOG_SECURITY=off", "-e RAFTLOG_SECURITY_FILE=");
+        assertThat(process.waitFor()).isEqualTo(78);
     }
 
     /** Each case is a variable, or the arguments of {@code server start}. */
@@ -68,7 +82,7 @@ class ContainerRules {
 
     @Test
     void aVariableOfTheUserOverridesTheImageEvenIfItIsEmpty() throws Exception {
-        var given = Map.of("RAFTLOG_KAFKA_ADVERTISED", "raftlog:9092", "RAFTLOG_CONSOLE_LISTEN", "");
+        var given = Map.of("RAFTLOG_KAFKA_ADVERTISED", "raftlog:9092", "RAFTLOG_CONSOLE_LISTEN", "", "RAFTLOG_SECURITY", "off");
 
         assertThat(throughEntrypoint(given, "server start")).containsAllEntriesOf(given);
     }
@@ -150,20 +164,26 @@ class ContainerRules {
     /** Returns the variables of raftlog with which the entry point would run the launcher. */
     private Map<String, String> throughEntrypoint(Map<String, String> environment, String arguments)
             throws IOException, InterruptedException {
-        String script = Repository.read(Container.ENTRYPOINT)
-                .replace("exec /opt/raftlog/bin/raftlog \"$@\"", "exec env")
-                .replace("/etc/raftlog", folder.toString());
-        List<String> command = new ArrayList<>(List.of("sh", "-c", script, "raftlog"));
-        command.addAll(List.of(arguments.split(" ")));
-        var builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD);
-        builder.environment().keySet().retainAll(List.of("PATH"));
-        builder.environment().putAll(environment);
-        Process process = builder.start();
+        Process process = entrypoint(environment, arguments)
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start();
         String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).isZero();
         return printed.lines()
                 .filter(line -> line.startsWith("RAFTLOG_"))
                 .map(line -> line.split("=", 2))
                 .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
+    }
+
+    private ProcessBuilder entrypoint(Map<String, String> environment, String arguments) throws IOException {
+        String script = Repository.read(Container.ENTRYPOINT)
+                .replace("exec /opt/raftlog/bin/raftlog \"$@\"", "exec env")
+                .replace("/etc/raftlog", folder.toString());
+        List<String> command = new ArrayList<>(List.of("sh", "-c", script, "raftlog"));
+        command.addAll(List.of(arguments.split(" ")));
+        var builder = new ProcessBuilder(command);
+        builder.environment().keySet().retainAll(List.of("PATH"));
+        builder.environment().putAll(environment);
+        return builder;
     }
 }

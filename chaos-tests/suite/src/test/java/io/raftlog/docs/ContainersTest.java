@@ -75,7 +75,7 @@ class ContainersTest {
     /** Relays on this machine's loopback address take the place of the engine's port mapping. */
     @Test
     void theImageServesBothProtocolsBehindMappedPorts() throws Exception {
-        podman.startContainer("rl1", "rl1", PROXY, Podman.IMAGE + " await-advertise");
+        podman.startContainer("rl1", "rl1", PROXY, "--env RAFTLOG_SECURITY=off " + Podman.IMAGE + " await-advertise");
         try (var kafkaPort = new PortMapping(hosts.address("rl1"), 19092);
                 var sdkPort = new PortMapping(hosts.address("rl1"), 19401)) {
             podman.exec("rl1", "raftlog advertise " + kafkaPort.address() + " " + sdkPort.address());

@@ -10,6 +10,7 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.Refusal;
 import io.raftlog.protocol.Severity;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.PeerSecurity;
@@ -114,26 +115,47 @@ public final class NodeSecurity implements PeerSecurity {
     private static ModeFile.Content modeAtStart(NodeConfig config, boolean hasKeys, ModeFile file)
             throws NodeStartException {
         boolean off = config.tls().off();
-        Optional<ModeFile.Content> stored = read(file).filter(content -> content.isLearnt() || !off);
-        if (stored.isPresent()) {
-            if (!hasKeys && stored.get().mode() != SecurityMode.OPEN) {
-                throw new NodeStartException(
-                        ErrorCode.KEYS_MISSING,
-                        "node " + config.nodeId() + " was secured when it last ran, and now has no keys",
-                        "set security.file to the cluster's file again; if that is lost, " + KEYS_HINT);
-            }
-            return stored.get();
-        }
-        boolean isNew = !DataDirectory.hasData(config.dataDirectory());
-        Optional<NodeAddress> exposed = config.exposedAddress();
-        if (isNew && !off && !hasKeys && exposed.isPresent()) {
+        boolean beginsClosed = hasKeys && !off && !DataDirectory.hasData(config.dataDirectory());
+        ModeFile.Content start = read(file)
+                .filter(content -> content.isLearnt() || !off)
+                .orElse(new ModeFile.Content(beginsClosed ? SecurityMode.ENFORCE : SecurityMode.OPEN, 0));
+        if (!hasKeys && start.mode() != SecurityMode.OPEN) {
             throw new NodeStartException(
                     ErrorCode.KEYS_MISSING,
-                    "node " + config.nodeId() + " has no keys, so everybody who reaches " + exposed.get()
-                            + " could read, write and delete everything",
-                    "either " + KEYS_HINT + "; or accept that with security=off");
+                    "node " + config.nodeId() + " was secured when it last ran, and now has no keys",
+                    "set security.file to the cluster's file again; if that is lost, " + KEYS_HINT);
         }
-        return new ModeFile.Content(isNew && !off && hasKeys ? SecurityMode.ENFORCE : SecurityMode.OPEN, 0);
+        Optional<Refusal> refusal = check(start.mode(), config);
+        if (refusal.isPresent()) {
+            throw new NodeStartException(
+                    refusal.get().code(), refusal.get().message(), refusal.get().hint());
+        }
+        return start;
+    }
+
+    /** Returns why this node must not run in a mode: only {@code security=off} opens it to other machines. */
+    public Optional<Refusal> check(SecurityMode mode) {
+        return check(mode, config);
+    }
+
+    private static Optional<Refusal> check(SecurityMode mode, NodeConfig config) {
+        if (mode != SecurityMode.OPEN || config.tls().off()) {
+            return Optional.empty();
+        }
+        String everything = " could read, write and delete everything";
+        return config.exposedAddress()
+                .map(address -> config.tls().files().isEmpty()
+                        ? new Refusal(
+                                ErrorCode.KEYS_MISSING,
+                                "node " + config.nodeId() + " has no keys, so everybody who reaches " + address
+                                        + everything,
+                                "either " + KEYS_HINT + "; or accept that with security=off")
+                        : new Refusal(
+                                ErrorCode.CONFIG_BROKEN,
+                                "in the mode open, everybody who reaches node " + config.nodeId() + " at " + address
+                                        + everything + ", although it has keys",
+                                "keep security=off, or listen only on loopback, until the cluster has left that mode:"
+                                        + "  raftlog security observe"));
     }
 
     private static Optional<ModeFile.Content> read(ModeFile file) throws NodeStartException {
@@ -197,13 +219,24 @@ public final class NodeSecurity implements PeerSecurity {
         if (mode == before && !beginsClosed() && image.version() >= inForce.version()) {
             return;
         }
-        inForce = new ModeFile.Content(mode, image.version());
+        var next = new ModeFile.Content(mode, image.version());
+        Optional<Refusal> refusal = check(mode);
+        if (refusal.isEmpty()) {
+            inForce = next;
+        }
         try {
-            file.write(inForce);
+            file.write(next);
         } catch (IOException e) {
             Objects.requireNonNull(failStop).halt("cannot record the security mode in " + file.path(), e);
         }
-        if (mode != before) {
+        if (refusal.isPresent()) {
+            // The file makes the next start fail with the same reason, and with the exit code that ends restarts.
+            Objects.requireNonNull(failStop)
+                    .halt(
+                            "node " + config.nodeId() + " must not follow its cluster into the mode open",
+                            new IllegalStateException(
+                                    refusal.get().message() + "; " + refusal.get().hint()));
+        } else if (mode != before) {
             LOG.info("the security mode of node {} is now {}", config.nodeId(), mode.label());
             listeners.forEach(listener -> listener.accept(mode));
         }
@@ -382,13 +415,12 @@ public final class NodeSecurity implements PeerSecurity {
                     "take the next step: raftlog security " + (mode == SecurityMode.OPEN ? "observe" : "enforce"),
                     Severity.WARNING));
         }
-        return config.exposedAddress()
-                .filter(address -> !hasKeys() && !config.tls().off())
-                .map(address -> new StatusNotice(
+        return mode != SecurityMode.ENFORCE || !config.tls().off()
+                ? Optional.empty()
+                : Optional.of(new StatusNotice(
                         ErrorCode.SECURITY_NOT_ENFORCED,
-                        "everybody who reaches node " + config.nodeId() + " at " + address
-                                + " can read, write and delete everything",
-                        "either " + KEYS_HINT + "; or accept that with security=off",
+                        "node " + config.nodeId() + " would start open if it lost its data directory",
+                        "remove security=off from its configuration, and restart it",
                         Severity.WARNING));
     }
 }

@@ -21,7 +21,7 @@ import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
  *
  * <p>Immutable.
  *
- * @param off whether the operator has allowed a new node to begin open, with {@code security=off}
+ * @param off whether the operator allows the node to be open to other machines, with {@code security=off}
  * @param files empty if the node has no keys
  * @param extraHosts the names that the node's own certificate has besides its addresses
  * @param principalRules Kafka's rules that map the subject of another CA's certificate to a user
@@ -47,9 +47,9 @@ public record TlsSettings(boolean off, Optional<TlsFiles> files, List<String> ex
                         "auto",
                         ConfigDef.ValidString.in("auto", "off"),
                         HIGH,
-                        "How a node with a new data directory begins. auto: closed if it has keys; without keys it"
-                                + " starts only on loopback addresses. off: open to everybody who reaches it. Later the"
-                                + " node follows the cluster's security mode, whatever this says.")
+                        "Whether the node may be open. auto: a new node with keys begins closed, and a node in the mode"
+                                + " open runs only on loopback addresses. off: a new node begins open, and in that mode"
+                                + " serves everybody who reaches it. It does not open a node of a secured cluster.")
                 .define(
                         SECURITY_FILE,
                         STRING,

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** In which mode a node starts, and what it reports about its keys. */
 class NodeSecurityTest {
@@ -55,14 +57,38 @@ class NodeSecurityTest {
         assertThat(load().notices()).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anOpenNodeThatOthersCanReachNeedsSecurityOffAtEveryStart(boolean hasModeFile) throws Exception {
+        found();
+        String keys = keys();
+        if (hasModeFile) {
+            new ModeFile(data()).write(new ModeFile.Content(OPEN, 7));
+        }
+
+        assertRefused(() -> load(EXPOSED), ErrorCode.KEYS_MISSING, "security.file", "security=off");
+        assertRefused(() -> load(EXPOSED, keys), ErrorCode.CONFIG_BROKEN, "security=off", "security observe");
+        assertThat(load(EXPOSED, "security=off").mode()).isEqualTo(OPEN);
+        assertThat(load(EXPOSED, keys, "security=off").mode()).isEqualTo(OPEN);
+        assertThat(load(keys).notices())
+                .extracting(StatusNotice::code)
+                .containsExactly(ErrorCode.SECURITY_NOT_ENFORCED);
+    }
+
     @Test
-    void aNodeWithDataStaysOpenAndSaysSo() throws Exception {
+    void aNewNodeThatOthersCanReachHaltsRatherThanFollowAnOpenCluster() throws Exception {
+        String keys = keys();
+        NodeSecurity node = load(EXPOSED, keys);
+        List<String> halts = new ArrayList<>();
+        Files.createDirectories(data());
+        node.follow(new LatestMetadata(), UUID.randomUUID(), (reason, cause) -> halts.add(reason));
         found();
 
-        for (NodeSecurity node : List.of(load(EXPOSED), load(EXPOSED, keys()))) {
-            assertThat(node.mode()).isEqualTo(OPEN);
-            assertThat(node.notices()).extracting(StatusNotice::code).containsExactly(ErrorCode.SECURITY_NOT_ENFORCED);
-        }
+        node.caughtUp();
+
+        assertThat(halts).singleElement().asString().contains("the mode open");
+        assertThat(node.mode()).isEqualTo(ENFORCE);
+        assertRefused(() -> load(EXPOSED, keys), ErrorCode.CONFIG_BROKEN, "security=off");
     }
 
     @Test
@@ -93,6 +119,7 @@ class NodeSecurityTest {
 
         assertThat(node.mode()).isEqualTo(ENFORCE);
         assertThat(node.requiresTls()).isTrue();
+        assertThat(node.notices()).singleElement().asString().contains("remove security=off");
         assertRefused(() -> load("security=off"), ErrorCode.KEYS_MISSING, "security.file");
         Files.writeString(new ModeFile(data()).path(), "open");
         assertRefused(() -> load(keys()), ErrorCode.WRONG_DATA_DIRECTORY, "security-mode");
