@@ -2,6 +2,9 @@
 @import io.raftlog.tools.console.users.UserPages
 @import io.raftlog.tools.console.web.Links
 @param UserPages.Users view
+@if(view.caveat().isPresent())
+  <p class="callout">A partial view: ${view.caveat().get()}.</p>
+@endif
 @if(view.caller().mode() != SecurityMode.ENFORCE)
   <div class="callout warn">
     <p><strong>Rules are not enforced.</strong> The security mode is ${view.caller().mode().label()}, so every caller may do everything. <code>raftlog security status</code> names the next step.</p>

@@ -4,6 +4,9 @@
 @import io.raftlog.tools.console.web.Links
 @param UserPages.Details view
 !{String name = view.user().name();}
+@if(view.caveat().isPresent())
+  <p class="callout">A partial view: ${view.caveat().get()}.</p>
+@endif
 <section class="card">
   <h2>Rules <span class="muted">A rule that denies wins over all that allow.</span></h2>
   @if(view.rules().total() == 0)

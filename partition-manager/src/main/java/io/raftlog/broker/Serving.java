@@ -301,6 +301,13 @@ record Serving(
         return logins;
     }
 
+    /** The margin covers the time that a silent node takes to notice its isolation, and to end its sessions. */
+    private static boolean hasExpired(Consensus consensus, int nodeId) {
+        long silenceMs = MAX_AGE_OF_USERS.plusSeconds(10).toMillis();
+        return consensus.liveness().peers().stream()
+                .anyMatch(peer -> peer.nodeId() == nodeId && peer.heartbeatAgeMs() >= silenceMs);
+    }
+
     private static Logins.Freshness freshness(Consensus consensus, ServingGate gate) {
         Optional<Duration> lag = consensus.freshness().lag().map(MetadataFreshness.Lag::age);
         if (gate.refusal().isPresent()) {
@@ -460,6 +467,7 @@ record Serving(
                 consensus.host().peers().port(),
                 node.images(),
                 consensus.liveness()::suspects,
+                peer -> hasExpired(consensus, peer),
                 () -> securityStatus(node, listeners),
                 threads.requests());
         node.resources().add(securityPeers.serve());
@@ -513,6 +521,7 @@ record Serving(
                         securityPeers,
                         node.security().hasKeys(),
                         node.security()::mode,
+                        node.security()::check,
                         node.authorizer(),
                         new IneffectiveAcls(
                                 config.tls().files().flatMap(TlsFiles::clientCa).isPresent(),

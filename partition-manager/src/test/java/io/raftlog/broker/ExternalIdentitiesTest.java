@@ -4,6 +4,7 @@ import static io.raftlog.broker.SecuredKafkaPort.bearer;
 import static io.raftlog.broker.SecuredKafkaPort.describeTopic;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.raftlog.broker.access.AuditLog;
 import io.raftlog.broker.access.Caller;
@@ -64,6 +65,10 @@ class ExternalIdentitiesTest {
                 .with(Map.of(
                         "tls.client.ca",
                         ca.toString(),
+                        "security.superusers",
+                        "root;ops-root;boss",
+                        "security.external.users",
+                        "ops-*;boss",
                         "ssl.principal.mapping.rules",
                         "RULE:^CN=svc-(.*)$/$1/L,DEFAULT"))
                 .start();
@@ -148,6 +153,32 @@ class ExternalIdentitiesTest {
         }
         try (RawKafkaClient certificate = port.connect(company.issueUser("svc-admin", HOUR, Instant.now()))) {
             assertThatThrownBy(() -> describeTopic(certificate)).isInstanceOf(IOException.class);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ruled, true, false",
+        "ops-ann, true, true",
+        "root, false, false",
+        "ops-root, false, false",
+        "boss, false, true"
+    })
+    void aNameWithRightsIsExternalOnlyIfTheOperatorSaysSo(String name, boolean hasRule, boolean isListed)
+            throws Exception {
+        if (hasRule) {
+            addRule(Acl.PermissionType.ALLOW, "User:" + name);
+        }
+
+        try (RawKafkaClient token = port.connect();
+                RawKafkaClient certificate = port.connect(company.issueUser("svc-" + name, HOUR, Instant.now()))) {
+            assertThat(bearer(token, issuer.signed(name, HOUR)).errorCode() == 0)
+                    .isEqualTo(isListed);
+            assertThat(catchThrowable(() -> describeTopic(certificate)) == null).isEqualTo(isListed);
+        }
+        port.createUser(name, /* external= */ true);
+        try (RawKafkaClient token = port.connect()) {
+            assertThat(bearer(token, issuer.signed(name, HOUR)).errorCode()).isZero();
         }
     }
 

@@ -160,7 +160,7 @@ class GrpcPermissionsTest {
             DeleteUser | name: "new" | alter cluster
             AlterAcls | add {principal: "User:x" host: "*" operation: READ permission_type: ALLOW resource_type: GROUP resource_name: "x" pattern_type: LITERAL} | alter cluster
             ListAcls | | describe cluster
-            ExplainAccess | principal: "User:x" operation: READ resource_type: GROUP resource_name: "x" | describe cluster
+            ExplainAccess | principal: "User:shop" operation: READ resource_type: GROUP resource_name: "x" | describe cluster
             AlterQuota | entity {user: "x"} producer_byte_rate: 1000000 | alter-configs cluster
             ListQuotas | | describe-configs cluster
             SetSecurityMode | mode: OBSERVE dry_run: true | alter cluster

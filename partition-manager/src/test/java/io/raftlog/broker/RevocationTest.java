@@ -5,9 +5,11 @@ import static io.raftlog.broker.SecuredKafkaPort.describeTopic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.AlterAclsRequest;
 import io.raftlog.protocol.v1.DeleteUserRequest;
+import io.raftlog.protocol.v1.ListAclsRequest;
 import io.raftlog.protocol.v1.PartitionId;
 import io.raftlog.tier.LongRunning;
 import java.nio.file.Path;
@@ -21,6 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -98,6 +101,28 @@ class RevocationTest {
                     .deleteUser(DeleteUserRequest.newBuilder().setName(user).build());
 
             assertThat(client.isClosed()).isTrue();
+        }
+    }
+
+    @Test
+    void aChangeThatForbidsFailsWhileANodeMayStillAllowTheAccess(@TempDir Path folder) throws Exception {
+        try (var nodes = new TestCluster(folder, 3).secured().start()) {
+            var security = nodes.client(1).security();
+            var rule = SecurityProtos.toProto(SecuredKafkaPort.aclOf("ann"));
+            nodes.stop(3);
+            TestCluster.eventually()
+                    .until(() -> !security.alterAcls(
+                                    AlterAclsRequest.newBuilder().addAdd(rule).build())
+                            .hasError());
+
+            var error = security.alterAcls(
+                            AlterAclsRequest.newBuilder().addRemove(rule).build())
+                    .getError();
+
+            assertThat(error.getCode()).isEqualTo(ErrorCode.CHANGE_UNCONFIRMED.id());
+            assertThat(error.getMessage()).contains("is stored", "[3]");
+            assertThat(security.listAcls(ListAclsRequest.getDefaultInstance()).getAclsList())
+                    .isEmpty();
         }
     }
 

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.broker.config.NodeStartException;
 import io.raftlog.model.Acl;
+import io.raftlog.model.ScramCredential;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.SecurityProtos;
 import io.raftlog.protocol.v1.AlterAclsRequest;
+import io.raftlog.protocol.v1.AlterUserRequest;
 import io.raftlog.protocol.v1.CreateUserRequest;
 import io.raftlog.protocol.v1.DeleteUserRequest;
 import io.raftlog.protocol.v1.Error;
@@ -55,7 +57,7 @@ class StoredAccessTest {
     void onlyASuperuserEndsTheModeOpenAndThenOnlyThePermittedChangeAcls() throws Exception {
         try (var nodes = new TestCluster(folder, 1)
                         .secured()
-                        .with(Map.of("security", "off"))
+                        .with(Map.of("security", "off", "security.superusers", "root"))
                         .start();
                 var anybody = new TestClient(nodes.node(1).address())) {
             SecurityBlockingStub admin = nodes.client(1).security();
@@ -66,6 +68,24 @@ class StoredAccessTest {
                     Acl.CLUSTER_NAME,
                     Acl.PatternType.LITERAL);
             assertSuccess(alter(anybody.security(), List.of(own), List.of()));
+            var withKeys = ListUsersRequest.newBuilder().setWithKeys(true).build();
+            var root = CreateUserRequest.newBuilder()
+                    .setName("root")
+                    .addAllCredentials(SecurityProtos.credentialsToProto(ScramCredential.ofPassword("a secret")))
+                    .build();
+            var takeover = AlterUserRequest.newBuilder()
+                    .setName("root")
+                    .setExternal(true)
+                    .build();
+            assertSuccess(anybody.security().listUsers(withKeys).getError());
+            assertCode(anybody.security().createUser(root).getError(), ErrorCode.NOT_AUTHORIZED);
+            assertSuccess(admin.createUser(root).getError());
+            assertCode(anybody.security().alterUser(takeover).getError(), ErrorCode.NOT_AUTHORIZED);
+            assertCode(anybody.security().listUsers(withKeys).getError(), ErrorCode.NOT_AUTHORIZED);
+            assertThat(users(admin, true)).hasSize(1);
+            assertSuccess(admin.deleteUser(
+                            DeleteUserRequest.newBuilder().setName("root").build())
+                    .getError());
             var observe = SetSecurityModeRequest.newBuilder().setMode(SecurityMode.OBSERVE);
             Unconfirmed seen = admin.setSecurityMode(
                             observe.clone().setDryRun(true).build())
@@ -78,7 +98,6 @@ class StoredAccessTest {
             assertSuccess(admin.setSecurityMode(observe.build()).getError());
 
             assertCode(alter(anybody.security(), List.of(own), List.of()), ErrorCode.NOT_AUTHORIZED);
-            var withKeys = ListUsersRequest.newBuilder().setWithKeys(true).build();
             assertCode(anybody.security().listUsers(withKeys).getError(), ErrorCode.NOT_AUTHORIZED);
             anybody.cluster()
                     .getMetadata(

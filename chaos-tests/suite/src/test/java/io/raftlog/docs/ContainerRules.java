@@ -82,7 +82,8 @@ class ContainerRules {
 
     @Test
     void aVariableOfTheUserOverridesTheImageEvenIfItIsEmpty() throws Exception {
-        var given = Map.of("RAFTLOG_KAFKA_ADVERTISED", "raftlog:9092", "RAFTLOG_CONSOLE_LISTEN", "", "RAFTLOG_SECURITY", "off");
+        var given = Map.of(
+                "RAFTLOG_KAFKA_ADVERTISED", "raftlog:9092", "RAFTLOG_CONSOLE_LISTEN", "", "RAFTLOG_SECURITY", "off");
 
         assertThat(throughEntrypoint(given, "server start")).containsAllEntriesOf(given);
     }

@@ -255,7 +255,12 @@ public enum ErrorCode {
             false,
             DID_NOT_HAPPEN,
             "The cluster stays in the mode open: a node has no keys, or users and ACLs are not confirmed."),
-    SECURITY_NOT_ENFORCED(7031, false, NO_REQUEST, "The node serves callers that have no login or no permission.");
+    SECURITY_NOT_ENFORCED(7031, false, NO_REQUEST, "The node serves callers that have no login or no permission."),
+    CHANGE_UNCONFIRMED(
+            7032,
+            false,
+            UNKNOWN,
+            "The change is stored, but a node has not confirmed it, and may still allow the access.");
 
     /** Whether the failed operation may have taken effect. */
     public enum Outcome {

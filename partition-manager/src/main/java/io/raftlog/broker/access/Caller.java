@@ -56,6 +56,11 @@ public record Caller(
                 : new Caller(principal, address, connection, listener, encrypted, superuser, id, aliases);
     }
 
+    /** Whether this is the caller's principal, or one of its aliases. */
+    public boolean isKnownAs(String name) {
+        return principal.equals(name) || aliases.contains(name);
+    }
+
     public boolean isAnonymous() {
         return principal.equals(ANONYMOUS);
     }

@@ -7,7 +7,6 @@ import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.DataDirectory;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.model.NodeAddress;
 import io.raftlog.model.SecurityMode;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
@@ -234,8 +233,8 @@ public final class NodeSecurity implements PeerSecurity {
             Objects.requireNonNull(failStop)
                     .halt(
                             "node " + config.nodeId() + " must not follow its cluster into the mode open",
-                            new IllegalStateException(
-                                    refusal.get().message() + "; " + refusal.get().hint()));
+                            new IllegalStateException(refusal.get().message() + "; "
+                                    + refusal.get().hint()));
         } else if (mode != before) {
             LOG.info("the security mode of node {} is now {}", config.nodeId(), mode.label());
             listeners.forEach(listener -> listener.accept(mode));
@@ -334,6 +333,10 @@ public final class NodeSecurity implements PeerSecurity {
         return holder.spiffeId()
                 .filter(id -> !holder.hasCommonName())
                 .or(() -> principalMapper.apply(holder.subject()));
+    }
+
+    public ExternalNames externalNames() {
+        return new ExternalNames(config.superusers(), config.externalUsers());
     }
 
     /** See {@link NodeKeys#expiries}. Empty without keys. */

@@ -2,6 +2,7 @@ package io.raftlog.broker.api;
 
 import static io.raftlog.broker.access.Permission.Operation.ALTER;
 import static io.raftlog.broker.access.Permission.Operation.ALTER_CONFIGS;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE_CONFIGS;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.raftlog.broker.access.Audit;
@@ -49,7 +50,7 @@ import java.util.stream.Stream;
 /**
  * Reads and changes users, ACLs, quotas and the security mode, for both protocols. A change is audited, and its future
  * completes when all living nodes have applied it. Otherwise the first login of a new user could fail, and Kafka's
- * clients do not retry that.
+ * clients do not retry that. A change that forbids something fails with {@code CHANGE_UNCONFIRMED} while a node may still allow it.
  *
  * <p>Thread-safe. Futures fail with a {@link RequestException}.
  */
@@ -60,16 +61,21 @@ public final class SecurityHandler {
     private final SecurityPeers peers;
     private final boolean hasKeys;
     private final Supplier<SecurityMode> modeInForce;
+    private final Function<SecurityMode, Optional<Refusal>> checkMode;
     private final Authorizer authorizer;
     private final IneffectiveAcls ineffective;
     private final Audit audit;
 
-    /** @param modeInForce the mode by which {@code authorizer} decides */
+    /**
+     * @param modeInForce the mode by which {@code authorizer} decides
+     * @param checkMode returns why this node must not run in a mode
+     */
     public SecurityHandler(
             MetadataAccess metadata,
             SecurityPeers peers,
             boolean hasKeys,
             Supplier<SecurityMode> modeInForce,
+            Function<SecurityMode, Optional<Refusal>> checkMode,
             Authorizer authorizer,
             IneffectiveAcls ineffective,
             Audit audit) {
@@ -77,6 +83,7 @@ public final class SecurityHandler {
         this.peers = peers;
         this.hasKeys = hasKeys;
         this.modeInForce = modeInForce;
+        this.checkMode = checkMode;
         this.authorizer = authorizer;
         this.ineffective = ineffective;
         this.audit = audit;
@@ -90,6 +97,43 @@ public final class SecurityHandler {
     /** Returns a state that includes every change that was committed before this call. */
     public CompletableFuture<AccessImage> read() {
         return metadata.freshImage().thenApply(MetadataImage::access);
+    }
+
+    /** Like {@link #read}, for a caller that gets the hashes of passwords. In the mode {@code open}, no ACL proves anything. */
+    public CompletableFuture<AccessImage> readWithHashes(Caller caller) {
+        return read().thenApply(access -> {
+            if (access.users().values().stream()
+                    .anyMatch(user -> !user.credentials().isEmpty())) {
+                RequestException.throwIfPresent(checkSuperuserIfOpen(caller, "export the hashes of passwords"));
+            }
+            return access;
+        });
+    }
+
+    private Optional<Refusal> checkSuperuserIfOpen(Caller caller, String action) {
+        return modeInForce.get() != SecurityMode.OPEN || authorizer.isSuperuser(caller)
+                ? Optional.empty()
+                : Optional.of(new Refusal(
+                        ErrorCode.NOT_AUTHORIZED,
+                        "in the mode open, only a superuser can " + action,
+                        "give the nodes keys, and repeat the command with --security-file cluster.pem"));
+    }
+
+    /** Returns the ACLs that the caller may see: all, or those that apply to it. */
+    public CompletableFuture<List<Acl>> acls(Caller caller) {
+        return read().thenApply(access -> {
+            boolean all = seesAllAcls(authorizer, caller);
+            return access.acls().stream()
+                    .filter(acl -> all
+                            || caller.isKnownAs(acl.principal())
+                            || acl.principal().equals(Acl.USER_PREFIX + Acl.WILDCARD))
+                    .toList();
+        });
+    }
+
+    /** Describe on the cluster is not enough, because every monitoring system has it. */
+    static boolean seesAllAcls(Authorizer authorizer, Caller caller) {
+        return authorizer.allows(caller, DESCRIBE_CONFIGS.cluster()) || authorizer.allows(caller, ALTER.cluster());
     }
 
     /** Returns why an ACL cannot be added: it is invalid, or no request can match it. */
@@ -112,6 +156,19 @@ public final class SecurityHandler {
         return name.isEmpty() || isStoredUser(name)
                 ? Optional.empty()
                 : IneffectiveAcls.checkNewUser(name, metadata.image().access().acls(), this::isStoredUser);
+    }
+
+    /** Whoever can set the credentials of a superuser's name is that superuser. */
+    private Optional<Refusal> checkSuperusersName(Caller caller, ChangeAccess change) {
+        return Stream.of(
+                        change.getCreateUser().getName(),
+                        change.getAlterUser().getName(),
+                        change.getAlterCredentials().getName(),
+                        change.getDeleteUser())
+                .filter(name -> authorizer.isSuperuser(caller.loggedIn(Caller.USER_PREFIX + name, false)))
+                .findAny()
+                .flatMap(
+                        name -> checkSuperuserIfOpen(caller, "create, change or delete a user of security.superusers"));
     }
 
     private boolean isStoredUser(String name) {
@@ -288,6 +345,7 @@ public final class SecurityHandler {
     public CompletableFuture<AccessImage> setMode(
             Caller caller, SecurityMode mode, long confirmedRevision, boolean dryRun) {
         return metadata.freshImage().thenCompose(image -> {
+            RequestException.throwIfPresent(checkMode.apply(mode));
             AccessImage before = image.access();
             var set = ChangeAccess.SetMode.newBuilder()
                     .setMode(SecurityProtos.toProto(mode))
@@ -355,6 +413,7 @@ public final class SecurityHandler {
         }
         Command command = Commands.changeAccess(UUID.randomUUID(), change);
         Refusal invalid = AccessRules.check(command.getAccess())
+                .or(() -> checkSuperusersName(caller, command.getAccess()))
                 .or(() -> checkNewAcls(command.getAccess()))
                 .or(() -> checkNewUser(command.getAccess()))
                 .orElse(null);
@@ -366,6 +425,28 @@ public final class SecurityHandler {
         }
         return metadata.change(command)
                 .whenComplete((image, failure) -> audit.attempted(caller, request, effects, failure))
-                .thenCompose(peers::awaitEverywhere);
+                .thenCompose(peers::awaitEverywhere)
+                .thenApply(unconfirmed -> {
+                    if (!unconfirmed.isEmpty()
+                            && forbids(command.getAccess())
+                            && modeInForce.get() == SecurityMode.ENFORCE) {
+                        throw new RequestException(
+                                ErrorCode.CHANGE_UNCONFIRMED,
+                                "the change is stored, but nodes " + unconfirmed
+                                        + " have not confirmed it, and may allow the access for another minute",
+                                "wait for that minute, or make sure that they do not run:  raftlog cluster health");
+                    }
+                    return unconfirmed;
+                });
+    }
+
+    /** Whether a change takes access away. The responses to a deletion and a revocation name the unconfirmed nodes instead. */
+    private static boolean forbids(ChangeAccess change) {
+        ChangeAccess.AlterAcls acls = change.getAlterAcls();
+        return SecurityProtos.aclsFromProto(acls.getAddList()).stream().anyMatch(Acl::denies)
+                || !SecurityProtos.aclsFromProto(acls.getRemoveList()).stream().allMatch(Acl::denies)
+                || change.getAlterCredentials().getDeleteCount() > 0
+                || (change.getAlterUser().hasExternal()
+                        && !change.getAlterUser().getExternal());
     }
 }

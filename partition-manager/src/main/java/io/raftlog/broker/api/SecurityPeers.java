@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe.
  *
  * @param suspects whether the failure detector suspects a node
+ * @param hasExpired whether a node has been silent for so long that it serves no user if it runs
  * @param ownStatus creates this node's report; it runs on {@code executor}
  */
 public record SecurityPeers(
@@ -33,6 +34,7 @@ public record SecurityPeers(
         PeerPort port,
         LatestMetadata images,
         IntPredicate suspects,
+        IntPredicate hasExpired,
         Supplier<NodeSecurityStatus> ownStatus,
         Executor executor) {
     private static final Logger LOG = LoggerFactory.getLogger(SecurityPeers.class);
@@ -60,7 +62,7 @@ public record SecurityPeers(
      * Completes when every living node has this image or a later one. It also completes if a node does not confirm in
      * time, because the change is committed and that node will get it.
      *
-     * @return the nodes that are suspected or have not confirmed
+     * @return the nodes that have not confirmed, and may still serve users
      */
     CompletableFuture<List<Integer>> awaitEverywhere(MetadataImage image) {
         Set<Integer> unconfirmed = new ConcurrentSkipListSet<>(image.nodes().keySet());
@@ -77,7 +79,9 @@ public record SecurityPeers(
                                     return null;
                                 }))
                         .toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> List.copyOf(unconfirmed));
+                .thenApply(all -> unconfirmed.stream()
+                        .filter(node -> !hasExpired.test(node))
+                        .toList());
     }
 
     /** Returns the reports of the nodes that respond, in the order of their ids. */

@@ -1,6 +1,7 @@
 package io.raftlog.broker.api;
 
 import static io.raftlog.broker.access.Permission.Operation.DESCRIBE;
+import static io.raftlog.broker.access.Permission.Operation.DESCRIBE_CONFIGS;
 
 import io.raftlog.broker.access.AclAuthorizer;
 import io.raftlog.broker.access.Caller;
@@ -36,7 +37,13 @@ public record SecurityStatusHandler(MetadataAccess metadata, SecurityPeers peers
                 .build();
     }
 
-    public ExplainAccessResponse explain(ExplainAccessRequest request) {
+    /** The response has the deciding ACL, so a caller that sees only its own ACLs may ask only about itself. */
+    public ExplainAccessResponse explain(Caller caller, ExplainAccessRequest request) {
+        boolean isOwn = caller.isKnownAs(request.getPrincipal())
+                && request.getAliasesList().stream().allMatch(caller::isKnownAs);
+        if (!isOwn && !SecurityHandler.seesAllAcls(authorizer, caller)) {
+            throw new RequestException(authorizer.refusal(caller, DESCRIBE_CONFIGS.cluster()));
+        }
         try {
             return authorizer.explain(request);
         } catch (IllegalArgumentException e) {

@@ -38,6 +38,7 @@ public final class ConfigKeys {
     static final String CONSOLE_SCHEMA_REGISTRY = "console.schema.registry.url";
     public static final String ADMIN_PASSWORD_FILE = "security.admin.password.file";
     static final String SUPERUSERS = "security.superusers";
+    static final String EXTERNAL_USERS = "security.external.users";
     static final String AUTO_CREATE_TOPICS = "auto.create.topics.enable";
     public static final String RAFT_LISTEN = "raft.listen";
     public static final String RAFT_ADVERTISED = "raft.advertised";
@@ -205,9 +206,21 @@ public final class ConfigKeys {
                     "",
                     ConfigRules.users(),
                     MEDIUM,
-                    "Users and groups to whom no ACL applies, whatever their kind of login:"
+                    "Users and groups to whom no ACL applies:"
                             + " alice;Group:ops;CN=ops,O=corp. Give all nodes the same list. Who can read"
-                            + " the file of security.file needs no entry.")
+                            + " the file of security.file needs no entry. A token or a certificate of tls.client.ca"
+                            + " gets such a user's name only if security.external.users has that very name, or the"
+                            + " user was created with --external.")
+            .define(
+                    EXTERNAL_USERS,
+                    STRING,
+                    "",
+                    ConfigRules.users(),
+                    MEDIUM,
+                    "The names whose ACLs apply to tokens and to the certificates of tls.client.ca, although no user"
+                            + " was created with --external: ann;svc-*;CN=app,O=corp. A * at the end makes a prefix."
+                            + " Such a login is refused if an ACL allows its name something, and the name is not"
+                            + " here. Give all nodes the same list.")
             .define(
                     ADMIN_PASSWORD_FILE,
                     STRING,

@@ -54,6 +54,7 @@ public record NodeConfig(
         Optional<OidcSettings> oidc,
         Optional<Path> adminPasswordFile,
         List<String> superusers,
+        List<String> externalUsers,
         List<RaftMember> foundingNodes,
         ClusterState clusterState,
         TopicDefaults topicDefaults,
@@ -291,6 +292,7 @@ public record NodeConfig(
                             ? Optional.empty()
                             : Optional.of(path(ConfigKeys.ADMIN_PASSWORD_FILE)),
                     ConfigRules.splitUsers(text(ConfigKeys.SUPERUSERS)),
+                    ConfigRules.splitUsers(text(ConfigKeys.EXTERNAL_USERS)),
                     founding,
                     ClusterState.valueOf(text(ConfigKeys.CLUSTER_STATE).toUpperCase(Locale.ROOT)),
                     new TopicDefaults(

@@ -2,6 +2,7 @@ package io.raftlog.broker.login;
 
 import io.raftlog.broker.access.Audit;
 import io.raftlog.broker.access.Caller;
+import io.raftlog.broker.access.ExternalNames;
 import io.raftlog.broker.access.NodeSecurity;
 import io.raftlog.broker.config.OidcSettings;
 import io.raftlog.broker.runtime.RequestException;
@@ -106,26 +107,6 @@ public final class Logins implements AutoCloseable {
         static Identity of(AccessImage access, String name, Optional<Instant> expiry) {
             return new Identity(name, false, access.user(name), expiry, false, Set.of());
         }
-
-        static Identity external(AccessImage access, String name, Instant expiry, Set<String> aliases) {
-            var identity = new Identity(name, false, access.user(name), Optional.of(expiry), true, aliases);
-            if (identity.collidesIn(access)) {
-                throw new RejectedLogin(Rejection.NOT_EXTERNAL, name);
-            }
-            return identity;
-        }
-
-        /** Whether this identity would inherit the rules of a user that merely has the same name. */
-        boolean collidesIn(AccessImage access) {
-            return external
-                    && Stream.concat(
-                                    Stream.of(name),
-                                    aliases.stream()
-                                            .filter(alias -> alias.startsWith(Caller.USER_PREFIX))
-                                            .map(Acl::shortName))
-                            .flatMap(each -> access.user(each).stream())
-                            .anyMatch(user -> !user.external());
-        }
     }
 
     /** @param proof what the mechanism sends back to the client */
@@ -137,6 +118,7 @@ public final class Logins implements AutoCloseable {
     }
 
     private final NodeSecurity security;
+    private final ExternalNames externalNames;
     private final Supplier<AccessImage> access;
     private final Supplier<Freshness> freshness;
     private final Audit audit;
@@ -165,6 +147,7 @@ public final class Logins implements AutoCloseable {
             RequestTimer timer,
             InstantSource clock) {
         this.security = security;
+        this.externalNames = security.externalNames();
         this.access = access;
         this.freshness = freshness;
         this.audit = audit;
@@ -182,6 +165,7 @@ public final class Logins implements AutoCloseable {
 
     private Logins(Logins shared, Supplier<Freshness> freshness) {
         this.security = shared.security;
+        this.externalNames = shared.externalNames;
         this.access = shared.access;
         this.freshness = freshness;
         this.audit = shared.audit;
@@ -257,7 +241,7 @@ public final class Logins implements AutoCloseable {
                     if (!actAs.isEmpty() && !actAs.equals(claims.user())) {
                         throw new RejectedLogin(Rejection.OTHER_IDENTITY, "");
                     }
-                    return new Verified(Identity.external(image, claims.user(), claims.expiry(), claims.groups()), "");
+                    return new Verified(external(image, claims.user(), claims.expiry(), claims.groups()), "");
                 });
         return login(stranger, "", TOKEN, check, (session, proof) -> session);
     }
@@ -344,11 +328,30 @@ public final class Logins implements AutoCloseable {
             requireUsableCopy();
             Set<String> aliases =
                     holder.spiffeId().map(id -> Set.of(Caller.USER_PREFIX + id)).orElse(Set.of());
-            return Identity.external(access.get(), name, expiry, aliases);
+            return external(access.get(), name, expiry, aliases);
         }
         throw new RejectedLogin(
                 Rejection.INVALID_CERTIFICATE,
                 identity instanceof CertificateIdentity.None none ? none.reason() : "its name is not allowed");
+    }
+
+    private Identity external(AccessImage image, String name, Instant expiry, Set<String> aliases) {
+        var identity = new Identity(name, false, image.user(name), Optional.of(expiry), true, aliases);
+        if (collides(identity, image)) {
+            throw new RejectedLogin(Rejection.NOT_EXTERNAL, name);
+        }
+        return identity;
+    }
+
+    /** Whether an identity would inherit the rights of somebody who merely has the same name. */
+    private boolean collides(Identity identity, AccessImage image) {
+        return identity.external()
+                && !Stream.concat(
+                                Stream.of(identity.name()),
+                                identity.aliases().stream()
+                                        .filter(alias -> alias.startsWith(Caller.USER_PREFIX))
+                                        .map(Acl::shortName))
+                        .allMatch(name -> externalNames.admits(name, image));
     }
 
     private Identity requireUnrevoked(CertificateIdentity.User certified, Identity identity) {
@@ -516,8 +519,8 @@ public final class Logins implements AutoCloseable {
         if (sessionEpoch.isPresent() && !sessionEpochOf(caller).equals(sessionEpoch)) {
             return Optional.of("its user was deleted or disconnected");
         }
-        if (identity.collidesIn(access.get())) {
-            return Optional.of("its name belongs to a user that is not external");
+        if (collides(identity, access.get())) {
+            return Optional.of("its name has rights, and is not external");
         }
         if (copyExpired && requiresTls() && !caller.superuser()) {
             return Optional.of("the node's copy of the users is too old");

@@ -28,10 +28,11 @@ public enum Rejection {
             "the certificate was revoked, or its user was deleted",
             "get a new certificate: raftlog user certificate NAME"),
     NOT_EXTERNAL(
-            "its token or certificate names a user of the cluster, which is not external",
+            "its token or certificate names a user, a superuser or the principal of an ACL, which is not external",
             AUTHENTICATION_FAILED,
             "this name does not accept this kind of login",
-            "if both are the same, an admin can run: raftlog user alter NAME --external true"),
+            "if both are the same, an admin can run: raftlog user alter NAME --external true, or without such a user:"
+                    + " raftlog user create NAME --no-password --external"),
     NO_LOGIN(
             "it has not logged in, and the cluster requires a login",
             ErrorCode.UNAUTHENTICATED,

@@ -84,7 +84,18 @@ public record AccessImage(
     /** The ACLs that name this user, without those for all users. */
     public List<Acl> aclsOf(String user) {
         String principal = Acl.USER_PREFIX + user;
-        return acls.stream().filter(acl -> acl.principal().equals(principal)).toList();
+        // Each session of a token asks this, so the search begins at the lowest ACL that the principal can have.
+        var lowest = new Acl(
+                principal,
+                "",
+                Acl.Operation.ALL,
+                Acl.PermissionType.DENY,
+                Acl.ResourceType.TOPIC,
+                "",
+                Acl.PatternType.LITERAL);
+        return acls.tailSet(lowest).stream()
+                .takeWhile(acl -> acl.principal().equals(principal))
+                .toList();
     }
 
     /** Omits the secret. */

@@ -241,6 +241,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 PeerPorts.DISCONNECTED,
                 images,
                 node -> true,
+                node -> false,
                 NodeSecurityStatus::getDefaultInstance,
                 Runnable::run);
         var transactionHandler =
@@ -287,6 +288,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                         peers,
                         /* hasKeys= */ false,
                         () -> images.latest().access().mode(),
+                        mode -> Optional.empty(),
                         Authorizer.ALLOW_ALL,
                         new IneffectiveAcls(false, false, Optional::of),
                         Audit.NONE),

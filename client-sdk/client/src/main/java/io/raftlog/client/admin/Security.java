@@ -12,7 +12,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Describes and changes users, ACLs, quotas and the security mode. The future of a change completes when every living
- * node has applied it. Passwords are hashed in the calling thread, and are never sent.
+ * node has applied it. A change of ACLs that forbids something fails with {@code CHANGE_UNCONFIRMED} while a node may still allow it;
+ * that step is stored, and later steps are not made. Passwords are hashed in the calling thread, and are never sent.
  *
  * <p>Thread-safe.
  */
@@ -73,7 +74,10 @@ public interface Security {
     /** Removes ACLs, and completes with those that existed. Of more than 1,000, those that deny are removed last. */
     CompletableFuture<List<Acl>> removeAcls(Collection<Acl> acls, ChangeMode mode);
 
-    /** All ACLs, ordered by principal and resource. */
+    /**
+     * The ACLs, ordered by principal and resource. A client that may neither alter the cluster nor describe its configs gets only those that
+     * apply to itself.
+     */
     CompletableFuture<List<Acl>> listAcls();
 
     /**

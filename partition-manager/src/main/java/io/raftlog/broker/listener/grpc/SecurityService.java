@@ -57,7 +57,7 @@ final class SecurityService {
         endpoints.unary(
                 SecurityGrpc.getExplainAccessMethod(),
                 request -> List.of(DESCRIBE.cluster()),
-                (caller, request) -> CompletableFuture.completedFuture(status.explain(request)));
+                (caller, request) -> CompletableFuture.completedFuture(status.explain(caller, request)));
         endpoints.bulk(
                 SecurityGrpc.getGetSecurityStatusMethod(),
                 request -> List.of(DESCRIBE.cluster()),
@@ -111,7 +111,8 @@ final class SecurityService {
                                 .forEach(needed ->
                                         RequestException.throwIfPresent(api.admit(caller, "ListUsers", needed)));
                     }
-                    return security.read().thenApply(access -> users(access, request.getWithKeys()));
+                    return (request.getWithKeys() ? security.readWithHashes(caller) : security.read())
+                            .thenApply(access -> users(access, request.getWithKeys()));
                 });
     }
 
@@ -123,9 +124,9 @@ final class SecurityService {
         endpoints.bulk(
                 SecurityGrpc.getListAclsMethod(),
                 request -> List.of(DESCRIBE.cluster()),
-                (caller, request) -> security.read()
-                        .thenApply(access -> ListAclsResponse.newBuilder()
-                                .addAllAcls(SecurityProtos.aclsToProto(access.acls()))
+                (caller, request) -> security.acls(caller)
+                        .thenApply(acls -> ListAclsResponse.newBuilder()
+                                .addAllAcls(SecurityProtos.aclsToProto(acls))
                                 .build()));
         endpoints.unary(
                 SecurityGrpc.getAlterQuotaMethod(),

@@ -57,7 +57,8 @@ final class AclRequests {
 
     void serveIn(KafkaApis apis) {
         apis.<DescribeAclsRequest>serve(
-                ApiKeys.DESCRIBE_ACLS, (context, request) -> attempt(request, () -> describe(request)));
+                ApiKeys.DESCRIBE_ACLS,
+                (context, request) -> attempt(request, () -> describe(KafkaGroups.callerOf(context), request)));
         apis.<CreateAclsRequest>serve(
                 ApiKeys.CREATE_ACLS,
                 (context, request) -> attempt(request, () -> create(KafkaGroups.callerOf(context), request)));
@@ -80,12 +81,12 @@ final class AclRequests {
         });
     }
 
-    private CompletableFuture<ApiMessage> describe(DescribeAclsRequest request) {
+    private CompletableFuture<ApiMessage> describe(Caller caller, DescribeAclsRequest request) {
         AclBindingFilter filter = request.filter();
-        return security.read()
+        return security.acls(caller)
                 .thenApplyAsync(
-                        image -> new DescribeAclsResponseData()
-                                .setResources(DescribeAclsResponse.aclsResources(image.acls().stream()
+                        acls -> new DescribeAclsResponseData()
+                                .setResources(DescribeAclsResponse.aclsResources(acls.stream()
                                         .map(AclRequests::binding)
                                         .filter(filter::matches)
                                         .toList())),

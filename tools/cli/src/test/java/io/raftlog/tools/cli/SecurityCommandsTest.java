@@ -224,6 +224,12 @@ class SecurityCommandsTest {
                     .isEqualTo(expected.number());
             assertThat(run.stderr()).as(command).doesNotContain("may not describe");
         }
+        admin.run("acl add unseen read topic secret");
+        assertThat(monitor.run("acl list")).contains("on-call").doesNotContain("unseen");
+        assertThat(monitor.fails(DENIED, "acl explain unseen read topic secret"))
+                .contains("describe-configs");
+        assertThat(monitor.run("acl explain on-call describe topic secret")).contains("allowed");
+        admin.run("acl remove unseen read topic secret");
         assertThat(monitor.fails(NOT_FOUND, "transaction describe none")).contains("is open or ending");
         assertThat(monitor.fails(DENIED, "group config watched")).contains("describe-configs group watched");
         admin.run("acl add on-call describe group raftlog-mirror --deny");

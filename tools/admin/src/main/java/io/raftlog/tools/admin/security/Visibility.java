@@ -35,6 +35,18 @@ public record Visibility(List<ResourceType> partial) {
                         new Visibility(each.stream().flatMap(Optional::stream).toList()));
     }
 
+    /** Says that the list of ACLs has only the user's own; empty if it has all. */
+    public static CompletableFuture<Optional<String>> caveatOfAcls(Security security) {
+        return Futures.all(Stream.of(Operation.DESCRIBE_CONFIGS, Operation.ALTER)
+                        .map(operation ->
+                                security.allows(new AccessCheck(operation, ResourceType.CLUSTER, Optional.empty())))
+                        .toList())
+                .thenApply(allowed -> allowed.contains(true)
+                        ? Optional.empty()
+                        : Optional.of(
+                                "this user sees only its own rules; the others need describe-configs on the cluster"));
+    }
+
     public boolean showsAll(ResourceType type) {
         return !partial.contains(type);
     }

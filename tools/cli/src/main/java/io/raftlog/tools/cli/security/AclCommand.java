@@ -1,6 +1,8 @@
 package io.raftlog.tools.cli.security;
 
+import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.AccessDecision;
+import io.raftlog.client.admin.Security;
 import io.raftlog.client.admin.SecurityStatus;
 import io.raftlog.model.Acl;
 import io.raftlog.model.Acl.Operation;
@@ -15,13 +17,16 @@ import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.admin.security.AclView;
 import io.raftlog.tools.admin.security.AclWords;
+import io.raftlog.tools.admin.security.Visibility;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import io.raftlog.tools.cli.command.Subcommand;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -40,6 +45,35 @@ import picocli.CommandLine.TypeConversionException;
             AclCommand.Suggest.class
         })
 public final class AclCommand {
+    /** Returns the rules that the command's user may see, and says so if these are not all. */
+    static List<Acl> visibleRules(Subcommand command) throws Exception {
+        Security security = command.admin().security();
+        List<Acl> rules = command.await(security.listAcls());
+        command.await(Visibility.caveatOfAcls(security)).ifPresent(command::say);
+        return rules;
+    }
+
+    /** Returns the commands that create the users which these rules allow something, and which do not exist. */
+    private static List<String> missingUsers(Subcommand command, List<Acl> rules) throws Exception {
+        Security security = command.admin().security();
+        if (!command.await(
+                security.allows(new AccessCheck(Operation.DESCRIBE, ResourceType.CLUSTER, Optional.empty())))) {
+            return List.of();
+        }
+        Set<String> known = new HashSet<>(List.of(Acl.WILDCARD, "ANONYMOUS"));
+        command.await(security.listUsers()).forEach(user -> known.add(user.name()));
+        return rules.stream()
+                .filter(rule -> !rule.denies() && rule.principal().startsWith(Acl.USER_PREFIX))
+                .map(rule -> Acl.shortName(rule.principal()))
+                .filter(known::add)
+                .map(name -> "there is no such user yet; for a token or a certificate of another CA, unless"
+                        + " security.external.users has the name:  "
+                        + ShellCommand.of("user create", name)
+                                .with("--no-password")
+                                .with("--external"))
+                .toList();
+    }
+
     /** A command whose arguments describe rules. */
     abstract static class Change extends ChangingSubcommand {
         @Parameters(index = "0", paramLabel = "USER", description = "A user, '*' for all, or ANONYMOUS.")
@@ -129,6 +163,7 @@ public final class AclCommand {
         protected ExitCode run() throws Exception {
             List<Acl> rules = rules();
             print(dryRun ? "would add" : "added", await(admin().security().addAcls(rules, mode(dryRun))));
+            missingUsers(this, rules).forEach(this::say);
             return ExitCode.OK;
         }
     }
@@ -164,7 +199,7 @@ public final class AclCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            List<Acl> all = await(admin().security().listAcls());
+            List<Acl> all = visibleRules(this);
             printList(
                     AclView.of(user == null ? all : AclWords.applyingTo(Acl.principalOf(user), all)),
                     AclView::table,
@@ -285,6 +320,7 @@ public final class AclCommand {
                     status.mode() == SecurityMode.OBSERVE
                             ? "nothing to suggest: the rules allow all that users with a login have done"
                             : "nothing to suggest: the mode is " + status.mode().label() + ", not observe");
+            missingUsers(this, status.suggestions()).forEach(this::say);
             SecurityView view = SecurityView.of(status);
             view.gaps().forEach(this::say);
             if (!view.clients().isEmpty()) {

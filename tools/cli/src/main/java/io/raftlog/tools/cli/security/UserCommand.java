@@ -171,7 +171,7 @@ public final class UserCommand {
 
         @Override
         protected ExitCode run() throws Exception {
-            Map<String, Long> rules = await(admin().security().listAcls()).stream()
+            Map<String, Long> rules = AclCommand.visibleRules(this).stream()
                     .collect(Collectors.groupingBy(Acl::principal, Collectors.counting()));
             List<Row> rows = await(admin().security().listUsers()).stream()
                     .map(user -> new Row(
@@ -210,8 +210,7 @@ public final class UserCommand {
         @Override
         protected ExitCode run() throws Exception {
             UserListing user = find(this, name);
-            List<Acl> acls = AclWords.applyingTo(
-                    Acl.USER_PREFIX + name, await(admin().security().listAcls()));
+            List<Acl> acls = AclWords.applyingTo(Acl.USER_PREFIX + name, AclCommand.visibleRules(this));
             List<QuotaView> quotas = await(admin().security().listQuotas()).stream()
                     .filter(quota -> name.equals(quota.entity().user())
                             || QuotaEntity.DEFAULT.equals(quota.entity().user()))
@@ -291,7 +290,7 @@ public final class UserCommand {
             output().print(revoked, view -> List.of("revoked the certificates of " + view.user()));
             externalLogins(user).forEach(this::say);
             unconfirmed(revoked.unconfirmedNodes()).forEach(this::say);
-            return ExitCode.OK;
+            return revoked.unconfirmedNodes().isEmpty() ? ExitCode.OK : ExitCode.FAILED;
         }
     }
 
@@ -359,7 +358,7 @@ public final class UserCommand {
                             Deleted::lines);
             externalLogins(user).forEach(this::say);
             unconfirmed(result.unconfirmedNodes()).forEach(this::say);
-            return ExitCode.OK;
+            return result.unconfirmedNodes().isEmpty() ? ExitCode.OK : ExitCode.FAILED;
         }
     }
 }

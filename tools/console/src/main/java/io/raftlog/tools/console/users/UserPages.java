@@ -18,6 +18,7 @@ import io.raftlog.tools.admin.security.AclView;
 import io.raftlog.tools.admin.security.AclWords;
 import io.raftlog.tools.admin.security.Grants;
 import io.raftlog.tools.admin.security.RandomPassword;
+import io.raftlog.tools.admin.security.Visibility;
 import io.raftlog.tools.console.web.Links;
 import io.raftlog.tools.console.web.Paging;
 import io.raftlog.tools.console.web.Plan;
@@ -48,7 +49,7 @@ public final class UserPages {
     }
 
     /** The view of {@code users/list.jte}. */
-    public record Users(Identity caller, Paging<Row> rows, String filter, boolean mayChange) {}
+    public record Users(Identity caller, Paging<Row> rows, String filter, boolean mayChange, Optional<String> caveat) {}
 
     /** The fields of {@code users/action.jte}, as they were typed. */
     public record Action(String operation, String type, String name) {
@@ -66,7 +67,12 @@ public final class UserPages {
      * @param question what was asked to be explained
      */
     public record Details(
-            Row user, Paging<Acl> rules, Action question, Optional<AccessDecision> decision, boolean mayChange) {}
+            Row user,
+            Paging<Acl> rules,
+            Action question,
+            Optional<AccessDecision> decision,
+            boolean mayChange,
+            Optional<String> caveat) {}
 
     /** The view of {@code users/password.jte}. */
     public record NewPassword(String user, String password) {}
@@ -106,8 +112,16 @@ public final class UserPages {
                 .filter(row -> row.name().contains(filter))
                 .toList();
         var view = new Users(
-                request.await(security(request).whoAmI()), Paging.of(request, rows), filter, request.mayChange());
+                request.await(security(request).whoAmI()),
+                Paging.of(request, rows),
+                filter,
+                request.mayChange(),
+                caveat(request));
         return Response.page("Users", "users/list.jte", view, "raftlog user list");
+    }
+
+    private static Optional<String> caveat(Request request) throws Exception {
+        return request.await(Visibility.caveatOfAcls(security(request)));
     }
 
     private static Response describe(Request request) throws Exception {
@@ -125,7 +139,8 @@ public final class UserPages {
                 Paging.of(request, AclWords.applyingTo(principal(request), acls)),
                 question,
                 decision,
-                request.mayChange());
+                request.mayChange(),
+                caveat(request));
         return Response.page(
                         name,
                         "users/user.jte",
