@@ -66,9 +66,9 @@ import io.raftlog.broker.transaction.TransactionExpiration;
 import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.broker.transaction.TransactionMarkers;
 import io.raftlog.budget.HeapShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.RegisteredTopic;
-import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.SecurityProtos;
@@ -427,7 +427,7 @@ record Serving(
                 shared.transactionGate(),
                 node.images(),
                 config.transactions(),
-                producerIds::next,
+                producerIds::nextTransactional,
                 node.clock());
         var reservations = MemberReservations.of(
                 config.nodeId(), routing, consensus.liveness()::suspects, peers, node.clock(), threads.requests());

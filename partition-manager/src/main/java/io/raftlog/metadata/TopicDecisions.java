@@ -1,6 +1,6 @@
 package io.raftlog.metadata;
 
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.metadata.v1.AlterTopic;
 import io.raftlog.metadata.v1.AlterTopicDefaults;
 import io.raftlog.metadata.v1.AssignedNodes;

@@ -27,6 +27,7 @@ import io.raftlog.protocol.v1.Error;
 import io.raftlog.protocol.v1.FetchResponse;
 import io.raftlog.protocol.v1.GetMetadataResponse;
 import io.raftlog.protocol.v1.GroupsGrpc;
+import io.raftlog.protocol.v1.InitProducerResponse;
 import io.raftlog.protocol.v1.ListGroupsResponse;
 import io.raftlog.protocol.v1.ListTransactionsResponse;
 import io.raftlog.protocol.v1.ListedTransaction;
@@ -435,6 +436,21 @@ class GrpcPermissionsTest {
                                 asAdmin("FetchOffsets", "group_id: 'victim'").toString())
                         .contains("ledger"));
         assertThat(asAdmin("FetchOffsets", "group_id: 'mine'").toString()).doesNotContain("ledger");
+    }
+
+    @Test
+    void aWriterCannotUseAProducerIdThatWasIssuedToAnother() {
+        grant(List.of("all topic orders"));
+        long foreign = ((InitProducerResponse) asAdmin("InitProducer", "")).getProducerId();
+        long own = ((InitProducerResponse) call(shop, "InitProducer", "")).getProducerId();
+        define(
+                "foreign",
+                batchOf(Transaction.newBuilder().setProducerId(foreign).build(), 0, false));
+        define("own", batchOf(Transaction.newBuilder().setProducerId(own).build(), 0, false));
+        String produce = "partition {topic_id: $orders} batches: ";
+
+        assertThat(call(shop, "Produce", produce + "$foreign").toString()).contains("belongs to another user");
+        assertThat(errors(call(shop, "Produce", produce + "$own"))).isEmpty();
     }
 
     private static ByteString batchOf(Transaction producer, int epochsLater, boolean transactional) {

@@ -2,7 +2,7 @@ package io.raftlog.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;

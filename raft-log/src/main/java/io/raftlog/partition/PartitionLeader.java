@@ -253,6 +253,12 @@ final class PartitionLeader {
     /** Decides whether to admit a batch. */
     @GuardedBy("this")
     private Admission decide(BatchMeta batch, @Nullable ProducerSequence producer, String owner) {
+        if (isForeign(batch, producer, owner)) {
+            return new Admission.Refused(new Refusal(
+                    ErrorCode.NOT_AUTHORIZED,
+                    "producer id " + batch.producerId() + " belongs to another user",
+                    "create a new producer, which gets an id of its own"));
+        }
         Admission admission = speculative.decide(unknown.resumes(batch) ? batch.atSequenceZero() : batch);
         if (admission instanceof Admission.Refused refusal && refusal.refusal().code() == ErrorCode.UNKNOWN_PRODUCER) {
             unknown.refused(batch);
@@ -270,6 +276,19 @@ final class PartitionLeader {
             }
         }
         return admission;
+    }
+
+    /**
+     * Whether the batch has another user's producer id, whose next batch would then pass for a duplicate. The stored owner covers the ids
+     * without a tag. A transaction's producer id belongs to its transactional id, which may pass from one user to another.
+     */
+    private static boolean isForeign(BatchMeta batch, @Nullable ProducerSequence producer, String owner) {
+        if (owner.isEmpty() || !batch.idempotent() || batch.transaction() != null) {
+            return false;
+        }
+        String first = producer == null ? "" : producer.owner();
+        return ProducerIdTag.excludes(batch.producerId(), owner)
+                || !(first.isEmpty() || first.equals(owner) || first.equals(BatchMeta.ownerName(owner)));
     }
 
     /** Adds the owner to a batch whose producer has none yet, so that only a producer's first batch replicates it. */

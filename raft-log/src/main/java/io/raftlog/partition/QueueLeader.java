@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import io.raftlog.budget.UserShare;
 import io.raftlog.partition.PartitionLogCommand.ChangeQueues;
 import io.raftlog.partition.queue.Acknowledgement;
 import io.raftlog.partition.queue.Acquisition;
@@ -330,12 +331,7 @@ public final class QueueLeader {
 
     private boolean replace(String name, long version, QueueChange.Reset start) {
         if (!queues().contains(name)) {
-            if (queues().size() >= MAX_QUEUES) {
-                throw new QueueRefusedException(
-                        ErrorCode.LIMIT_EXCEEDED,
-                        "a partition has at most " + MAX_QUEUES + " queues",
-                        "delete unused ones: raftlog group list, raftlog group delete GROUP");
-            }
+            requireRoom(BatchMeta.ownerName(start.getOwner()));
             requireHeap(start.getOwner());
         }
         long offset = Math.min(start.getOffset(), machine.highWatermark().offset());
@@ -344,6 +340,19 @@ public final class QueueLeader {
                 version,
                 QueueChange.newBuilder()
                         .setReset(start.toBuilder().setOffset(offset).setOwner(BatchMeta.ownerName(start.getOwner()))));
+    }
+
+    private void requireRoom(String owner) {
+        int all = queues().size();
+        long held = queues().countOf(owner);
+        boolean hasShare = !owner.equals(UserShare.NO_OWNER);
+        if (all >= MAX_QUEUES || (hasShare && UserShare.room(MAX_QUEUES, all, held) == 0)) {
+            throw new QueueRefusedException(
+                    ErrorCode.LIMIT_EXCEEDED,
+                    "a partition has at most " + MAX_QUEUES + " queues"
+                            + (hasShare ? ", and this user has reached its share with " + held + " of the " + all : ""),
+                    "delete unused ones, or ask an admin, who sees all: raftlog group list, raftlog group delete GROUP");
+        }
     }
 
     private void requireHeap(String owner) {

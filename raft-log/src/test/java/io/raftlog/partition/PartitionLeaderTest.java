@@ -355,6 +355,29 @@ class PartitionLeaderTest {
         return leader.append(List.of(batch), "").get(0);
     }
 
+    @Test
+    void aBatchUnderAnotherUsersProducerIdIsRefusedAndCostsItsOwnerNothing() {
+        long tagged = ProducerIdTag.add(1, "User:ann");
+        long untagged = 2;
+
+        var beforeTheOwner = appendAs("User:eve", Batches.of(tagged, 0, "forged"));
+        appendAs("User:ann", Batches.of(untagged, 0, "a"));
+        applyNext();
+        var afterTheOwner = appendAs("User:eve", Batches.of(untagged, 1, "forged"));
+        var own = leader.append(List.of(Batches.of(tagged, 0, "b"), Batches.of(untagged, 1, "c")), "User:ann");
+        applyNext();
+
+        assertThat(List.of(beforeTheOwner, afterTheOwner))
+                .allMatch(CompletableFuture::isDone)
+                .map(PartitionLeaderTest::code)
+                .containsOnly(ErrorCode.NOT_AUTHORIZED);
+        assertThat(own).map(CompletableFuture::join).containsExactly(appended(1), appended(2));
+    }
+
+    private CompletableFuture<AppendResult> appendAs(String owner, ByteBuffer batch) {
+        return leader.append(List.of(batch), owner).getFirst();
+    }
+
     private static AppendResult appended(long offset) {
         return new AppendResult.Appended(offset, false, 0);
     }

@@ -212,6 +212,21 @@ class PartitionStateMachineTest {
         assertThat(acquire(queues).acquisition().records()).isOne();
     }
 
+    @Test
+    void oneUserCannotTakeAllQueues() {
+        QueueLeader queues = queueWith(Batches.of("a"));
+        var ofHog = QueueChange.Reset.newBuilder().setOwner("User:hog").build();
+        for (int i = 0; i < 74; i++) {
+            queues.reset("hog." + i, 6, ofHog);
+        }
+
+        assertThatThrownBy(() -> queues.reset("hog.more", 6, ofHog))
+                .hasMessageContaining("its share with 74 of the 75");
+        assertThat(queues.reset("hog.0", 7, ofHog)).isNotCompletedExceptionally();
+        assertThat(queues.reset("ann", 6, ofHog.toBuilder().setOwner("User:ann").build()))
+                .isNotCompletedExceptionally();
+    }
+
     private QueueLeader queueWith(ByteBuffer batch) {
         PartitionLeader leader = Objects.requireNonNull(machine.leader());
         if (RecordBatch.of(batch).isTransactional()) {

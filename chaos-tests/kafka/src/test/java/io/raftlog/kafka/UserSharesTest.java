@@ -3,6 +3,7 @@ package io.raftlog.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.junit.ClusterControl;
 import io.raftlog.junit.RaftlogCluster;
 import io.raftlog.model.Acl;
@@ -124,6 +125,25 @@ class UserSharesTest {
         assertThat(shop.listTransactions().all().get())
                 .extracting(TransactionListing::transactionalId)
                 .containsExactly("shop");
+    }
+
+    @Test
+    void aReaderOfASharedTopicLeavesQueuesForOthers(io.raftlog.client.admin.Admin admin) throws Exception {
+        shop.createTopics(List.of(topic("shop", 1))).all().get();
+        var read = Acl.allow("flooder", Acl.Operation.READ, Acl.ResourceType.TOPIC, "shop", Acl.PatternType.LITERAL);
+        admin.security().addAcls(List.of(read), ChangeMode.APPLY).join();
+
+        while (isAccepted(createQueue(flooder, "flooder" + ids), PolicyViolationException.class)) {
+            ids++;
+        }
+
+        assertThat(ids).isEqualTo(75);
+        createQueue(shop, "shop").get();
+    }
+
+    private static Future<?> createQueue(Admin client, String group) {
+        return client.alterShareGroupOffsets(group, Map.of(new TopicPartition("shop", 0), 0L))
+                .all();
     }
 
     private static int maxPartitions(Admin client) throws Exception {

@@ -2,7 +2,7 @@ package io.raftlog.broker.access;
 
 import io.raftlog.broker.access.Permission.Operation;
 import io.raftlog.broker.access.Permission.Resource;
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import java.util.Collection;

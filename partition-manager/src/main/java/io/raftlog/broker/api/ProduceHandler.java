@@ -1,5 +1,6 @@
 package io.raftlog.broker.api;
 
+import io.raftlog.broker.access.Caller;
 import io.raftlog.broker.api.BatchValidation.Sender;
 import io.raftlog.broker.cluster.ProducerIds;
 import io.raftlog.broker.cluster.liveness.ClusterClock;
@@ -128,8 +129,8 @@ public final class ProduceHandler {
     }
 
     /** Allocates the id for a new idempotent producer. */
-    public CompletableFuture<Long> initProducer() {
-        return producerIds.next();
+    public CompletableFuture<Long> initProducer(Caller caller) {
+        return producerIds.nextFor(caller.principal());
     }
 
     /**

@@ -1,7 +1,11 @@
 package io.raftlog.broker.cluster;
 
+import io.raftlog.budget.UserShare;
 import io.raftlog.metadata.Commands;
+import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.MetadataReply;
+import io.raftlog.model.SecurityMode;
+import io.raftlog.partition.ProducerIdTag;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ProducerIds {
     private static final int BLOCK_SIZE = 1000;
+
+    /** Older nodes compare whole producer ids to find the transactions from before a recovery. */
+    private static final int TAG_LEVEL = 3;
 
     private final int nodeId;
     private final MetadataAccess metadata;
@@ -29,10 +36,24 @@ public final class ProducerIds {
     }
 
     /**
-     * Returns a producer id that is unique in the cluster. Fails with a {@code RequestException} if no block can be
-     * obtained.
+     * Returns a producer id that is unique in the cluster, and that no other user can use unless the cluster is open. Fails with a {@code
+     * RequestException} if no block can be obtained.
      */
-    public CompletableFuture<Long> next() {
+    public CompletableFuture<Long> nextFor(String principal) {
+        return nextNumber().thenApply(number -> {
+            MetadataImage image = metadata.image();
+            return image.level() >= TAG_LEVEL && image.access().mode() != SecurityMode.OPEN
+                    ? ProducerIdTag.add(number, principal)
+                    : number;
+        });
+    }
+
+    /** Like {@link #nextFor}, for a transactional id. No user can use the result outside transactions. */
+    public CompletableFuture<Long> nextTransactional() {
+        return nextFor(UserShare.NO_OWNER);
+    }
+
+    private CompletableFuture<Long> nextNumber() {
         CompletableFuture<Void> block;
         boolean first;
         synchronized (this) {
@@ -48,7 +69,7 @@ public final class ProducerIds {
         if (first) {
             requestBlock(block);
         }
-        return block.thenCompose(arrived -> next());
+        return block.thenCompose(arrived -> nextNumber());
     }
 
     private void requestBlock(CompletableFuture<Void> block) {

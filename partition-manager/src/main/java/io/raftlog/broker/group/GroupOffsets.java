@@ -1,7 +1,7 @@
 package io.raftlog.broker.group;
 
 import io.raftlog.broker.transaction.TransactionalProducer;
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.model.PartitionId;
 import java.util.Comparator;
 import java.util.List;

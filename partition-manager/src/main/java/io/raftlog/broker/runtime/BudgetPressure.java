@@ -1,6 +1,6 @@
 package io.raftlog.broker.runtime;
 
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import java.util.Map;
 
 /**

@@ -2,7 +2,7 @@ package io.raftlog.broker.storage;
 
 import io.raftlog.broker.runtime.BudgetPressure;
 import io.raftlog.budget.HeapShare;
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.BatchMeta;
 import java.util.Map;

@@ -2,15 +2,16 @@ package io.raftlog.broker.transaction;
 
 import io.raftlog.broker.runtime.StatusNotice;
 import io.raftlog.broker.storage.LocalPartitions;
+import io.raftlog.budget.UserShare;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.metadata.RecoveryRules;
-import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Outcome;
 import io.raftlog.partition.ActiveProducer;
 import io.raftlog.partition.LatestTransaction;
 import io.raftlog.partition.LocalPartition;
+import io.raftlog.partition.ProducerIdTag;
 import io.raftlog.partition.TransactionEnd;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;
@@ -162,7 +163,7 @@ public final class OrphanedTransactions {
     }
 
     private boolean precedesMetadataRecovery(long producerId) {
-        return producerId < RecoveryRules.firstProducerIdSinceRecovery(images.latest());
+        return ProducerIdTag.numberOf(producerId) < RecoveryRules.firstProducerIdSinceRecovery(images.latest());
     }
 
     private Optional<Transaction> find(Orphan orphan) {

@@ -3,7 +3,7 @@ package io.raftlog.broker.transaction;
 import io.raftlog.broker.config.TransactionLimits;
 import io.raftlog.broker.runtime.BudgetPressure;
 import io.raftlog.budget.HeapShare;
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.metadata.transaction.OwnedBytes;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transactions;

@@ -2,8 +2,8 @@ package io.raftlog.broker.transaction;
 
 import io.raftlog.broker.config.TransactionLimits;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.budget.UserShare;
 import io.raftlog.metadata.LatestMetadata;
-import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.transaction.Transaction;
 import io.raftlog.metadata.transaction.Transaction.Phase;
 import io.raftlog.metadata.transaction.TransactionChanges;

@@ -1,6 +1,6 @@
 package io.raftlog.metadata.transaction;
 
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import java.util.Collections;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

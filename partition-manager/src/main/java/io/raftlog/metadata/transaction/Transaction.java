@@ -1,6 +1,6 @@
 package io.raftlog.metadata.transaction;
 
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.model.PartitionId;
 import java.util.HashSet;
 import java.util.Set;

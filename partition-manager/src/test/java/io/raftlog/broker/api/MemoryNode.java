@@ -187,7 +187,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 new TransactionGate(images, commands, this, Runnable::run, clock),
                 images,
                 new TransactionLimits(Duration.ofHours(1), Duration.ofDays(7), 1 << 20),
-                producerIds::next,
+                producerIds::nextTransactional,
                 clock);
     }
 

@@ -102,7 +102,7 @@ class OffsetsAndIdsTest {
         Set<Long> allocated = new HashSet<>();
 
         for (int i = 0; i < 2_500; i++) {
-            allocated.add(ids.next().join());
+            allocated.add(ids.nextFor("User:ann").join());
         }
 
         assertThat(allocated).hasSize(2_500);
@@ -112,11 +112,11 @@ class OffsetsAndIdsTest {
     @Test
     void aFailedAllocationIsRetriedForTheNextProducer() {
         node.failure = Optional.of(TimeoutException::new);
-        ErrorCode failed = MemoryNode.refusal(ids.next()).code();
+        ErrorCode failed = MemoryNode.refusal(ids.nextFor("User:ann")).code();
         node.failure = Optional.empty();
 
         assertThat(failed).isEqualTo(ErrorCode.METADATA_UNAVAILABLE);
-        assertThat(ids.next().join()).isPositive();
+        assertThat(ids.nextFor("User:ann").join()).isPositive();
     }
 
     private TimedOffset offset(OffsetPosition position) {

@@ -42,6 +42,13 @@ public final class PartitionQueues {
         return queues.size();
     }
 
+    /** The number of queues that count for this principal. */
+    public long countOf(String owner) {
+        return queues.values().stream()
+                .filter(state -> state.owner().equals(owner))
+                .count();
+    }
+
     public boolean contains(String queue) {
         return queues.containsKey(queue);
     }

@@ -430,6 +430,21 @@
   raftlog: also needs Write on the transactional id that owns the producer id, or Read on the SDK member's group
   reason: otherwise one user could fence the producer of another
 
+- subject: a batch without a transaction whose producer id was not issued to its user's idempotent producer
+  kafka: accepts it
+  raftlog: refuses it with `CLUSTER_AUTHORIZATION_FAILED`. In a secured cluster, producer ids use all 63 bits
+  reason: the owner's next batch would be dropped as a duplicate
+
+- subject: "`DescribeAcls` with only Describe on the cluster"
+  kafka: lists all ACLs
+  raftlog: lists those that apply to the caller. The others need DescribeConfigs or Alter on the cluster
+  reason: every monitoring system has Describe
+
+- subject: "`DeleteAcls`, a new ACL that denies, or the deletion of a credential, while a node does not confirm it"
+  kafka: succeeds
+  raftlog: stores the change, but returns `REQUEST_TIMED_OUT`, unless that node has been silent for 70 s
+  reason: the node may still allow the access
+
 - subject: ClusterAction on the cluster
   kafka: allows replica fetches, `OffsetForLeaderEpoch`, `WriteTxnMarkers` and the requests for the state of share groups
   raftlog: allows nothing

@@ -1,6 +1,6 @@
 package io.raftlog.broker.group.hosted;
 
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.metadata.v1.NoteKey;
 import io.raftlog.metadata.v1.OwnerNote;
 import java.util.HashMap;

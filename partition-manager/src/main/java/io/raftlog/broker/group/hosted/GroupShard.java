@@ -2,8 +2,8 @@ package io.raftlog.broker.group.hosted;
 
 import io.raftlog.broker.config.GroupSettings;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.budget.UserShare;
 import io.raftlog.metadata.MetadataImage;
-import io.raftlog.metadata.access.UserShare;
 import io.raftlog.metadata.v1.NoteKey;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -3,7 +3,7 @@ package io.raftlog.broker.group.hosted;
 import io.raftlog.broker.config.GroupLimits;
 import io.raftlog.broker.runtime.BudgetPressure;
 import io.raftlog.budget.HeapShare;
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;

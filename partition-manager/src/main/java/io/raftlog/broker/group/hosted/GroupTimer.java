@@ -3,7 +3,7 @@ package io.raftlog.broker.group.hosted;
 import io.raftlog.broker.group.hosted.GroupIndex.MemberKey;
 import io.raftlog.broker.group.hosted.RebalanceHistory.Trigger;
 import io.raftlog.broker.runtime.RequestException;
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.protocol.v1.RebalanceCause;
 import java.util.HashMap;
 import java.util.List;

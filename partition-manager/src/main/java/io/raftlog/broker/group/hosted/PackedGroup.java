@@ -2,7 +2,7 @@ package io.raftlog.broker.group.hosted;
 
 import com.google.protobuf.ByteString;
 import io.raftlog.broker.config.GroupLimits;
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.metadata.v1.NoteKey;
 import io.raftlog.metadata.v1.PackedNote;
 import io.raftlog.protocol.ByteStrings;

@@ -161,7 +161,7 @@ final class BrokerService {
                 BrokerGrpc.getInitProducerMethod(),
                 request -> List.of(WRITE.anyTopic()),
                 (caller, request) -> handlers.produce()
-                        .initProducer()
+                        .initProducer(caller)
                         .thenApply(id -> InitProducerResponse.newBuilder()
                                 .setProducerId(id)
                                 .build()));

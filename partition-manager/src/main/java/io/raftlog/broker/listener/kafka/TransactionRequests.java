@@ -109,7 +109,7 @@ final class TransactionRequests {
             return attempt(
                     () -> backend.handlers()
                             .produce()
-                            .initProducer()
+                            .initProducer(access.caller())
                             .thenApply(newId -> response.setProducerId(newId).setProducerEpoch((short) 0)),
                     // Report any refusal as this error, because every client retries after it.
                     refusal -> response.setErrorCode(Errors.COORDINATOR_LOAD_IN_PROGRESS.code()));

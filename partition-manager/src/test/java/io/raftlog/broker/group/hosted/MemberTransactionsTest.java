@@ -8,7 +8,7 @@ import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.runtime.Protos;
 import io.raftlog.broker.transaction.TransactionalProducer;
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.metadata.transaction.TransactionChanges;
 import io.raftlog.model.PartitionId;
 import io.raftlog.protocol.ByteStrings;

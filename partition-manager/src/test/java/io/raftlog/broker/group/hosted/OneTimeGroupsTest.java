@@ -8,7 +8,7 @@ import io.raftlog.broker.group.GroupCoordinator;
 import io.raftlog.broker.group.GroupOffsets.Commit;
 import io.raftlog.broker.group.GroupOffsets.Offset;
 import io.raftlog.broker.runtime.BudgetPressure;
-import io.raftlog.metadata.access.UserShare;
+import io.raftlog.budget.UserShare;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Refusal;
 import io.raftlog.tier.LongRunning;

@@ -1,7 +1,7 @@
-package io.raftlog.metadata.access;
+package io.raftlog.budget;
 
 /**
- * A user's share of a limit on state that outlives requests: replicas, groups, offsets and transactional ids. An owner may
+ * A user's share of a limit on state that outlives requests: replicas, groups, queues, offsets and transactional ids. An owner may
  * hold three times as much as remains free. So a single user gets three quarters of a limit, and cannot block anybody
  * who holds less than three sevenths. The rule needs neither a setting nor the number of users.
  *
