@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -211,6 +212,20 @@ public final class Segment {
     /** See {@link TransactionIndex#from}. The caller need not {@link #retain} the segment. */
     TransactionIndex.Cursor abortedFrom(long offset) throws IOException {
         return indexes.transactions().from(offset, transactionFile());
+    }
+
+    /** The aborts whose markers the index has in a range of offsets; none if it is not trusted. */
+    List<AbortedTransaction> abortMarkersIn(long fromOffset, long toOffset) throws IOException {
+        List<AbortedTransaction> markers = new ArrayList<>();
+        if (condition.undecidedFrom() == 0) {
+            return markers;
+        }
+        try (TransactionIndex.Cursor cursor = abortedFrom(fromOffset)) {
+            for (var entry = cursor.next(); entry != null && entry.lastOffset() < toOffset; entry = cursor.next()) {
+                markers.add(entry);
+            }
+        }
+        return markers;
     }
 
     private TransactionIndex.Source transactionFile() {

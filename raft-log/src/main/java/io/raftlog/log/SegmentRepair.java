@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * One attempt to replace the damaged batches of a segment by intact ones from other copies, as in "Protocol-Aware Recovery for
@@ -33,6 +35,7 @@ public final class SegmentRepair {
      * @param logStartOffset the offset below which records are deleted, and need no replacement
      * @param committedEnd the offset from which batches may still be truncated, and are left alone
      * @param skipped the offsets that an operator has given up, if no source has them
+     * @param aborts the markers that take the place of some skipped offsets; see {@link LostMarkers}
      * @param freeBytes the disk space for the new file of a segment
      */
     public record Request(
@@ -40,6 +43,7 @@ public final class SegmentRepair {
             long logStartOffset,
             long committedEnd,
             RangeSet<Long> skipped,
+            List<AbortedTransaction> aborts,
             long freeBytes) {}
 
     /**
@@ -181,10 +185,14 @@ public final class SegmentRepair {
         return List.of(new IntactBatches(IntactBatches.collect(scan, from, to), Long.MAX_VALUE, 0));
     }
 
-    /** Passes on an empty batch, but with the abort markers that the index has in its range. Earlier records may need them. */
+    /** Passes on an empty batch, but with the abort markers that the index or the request has in its range. Earlier records may need them. */
     private void addEmpty(RecordBatch batch, Output<RecordBatch> batches) throws IOException {
         long offset = batch.baseOffset();
-        for (AbortedTransaction aborted : abortMarkersIn(batch.baseOffset(), batch.nextOffset())) {
+        SortedMap<Long, AbortedTransaction> markers = new TreeMap<>();
+        request.aborts().forEach(marker -> markers.put(marker.lastOffset(), marker));
+        segment.abortMarkersIn(offset, batch.nextOffset()).forEach(marker -> markers.put(marker.lastOffset(), marker));
+        for (AbortedTransaction aborted :
+                markers.subMap(offset, batch.nextOffset()).values()) {
             if (aborted.lastOffset() > offset) {
                 batches.accept(empty(offset, aborted.lastOffset()));
             }
@@ -203,19 +211,6 @@ public final class SegmentRepair {
     private RecordBatch empty(long fromOffset, long toOffset) {
         return RecordBatch.of(
                 EmptyBatch.spanning(fromOffset, toOffset, log.inspection().epochAt(toOffset - 1)));
-    }
-
-    private List<AbortedTransaction> abortMarkersIn(long fromOffset, long toOffset) throws IOException {
-        List<AbortedTransaction> markers = new ArrayList<>();
-        if (segment.condition().undecidedFrom() == 0) {
-            return markers;
-        }
-        try (TransactionIndex.Cursor cursor = segment.abortedFrom(fromOffset)) {
-            for (var entry = cursor.next(); entry != null && entry.lastOffset() < toOffset; entry = cursor.next()) {
-                markers.add(entry);
-            }
-        }
-        return markers;
     }
 
     /** A crash may tear the write, but it covers only damaged bytes. */
@@ -316,7 +311,7 @@ public final class SegmentRepair {
         return target.addDamaged(
                 new SalvagingReader(source),
                 damage,
-                abortMarkersIn(damage.baseOffset(), damage.nextOffset()),
+                segment.abortMarkersIn(damage.baseOffset(), damage.nextOffset()),
                 segment.maxTimestamp());
     }
 }

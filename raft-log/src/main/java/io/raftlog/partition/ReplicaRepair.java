@@ -2,9 +2,11 @@ package io.raftlog.partition;
 
 import com.google.common.collect.ImmutableRangeSet;
 import com.google.common.collect.RangeSet;
+import io.raftlog.log.AbortedTransaction;
 import io.raftlog.log.BatchSource;
 import io.raftlog.log.IntactBatches;
 import io.raftlog.log.LogInspection;
+import io.raftlog.log.LostMarkers;
 import io.raftlog.log.PartitionLog;
 import io.raftlog.log.SegmentRepair;
 import io.raftlog.log.disk.IoThrottle;
@@ -70,10 +72,11 @@ public final class ReplicaRepair {
      * Tries to repair the known damage; see {@link SegmentRepair}. The bucket is the last source. Blocks.
      *
      * @param skipped the offsets that get empty batches if no source has them
+     * @param aborts the markers that some of them get instead
      * @return empty if nothing was tried, because the replica is being compacted
      */
-    public Optional<SegmentRepair.Result> attempt(List<BatchSource> sources, RangeSet<Long> skipped)
-            throws IOException {
+    public Optional<SegmentRepair.Result> attempt(
+            List<BatchSource> sources, RangeSet<Long> skipped, List<AbortedTransaction> aborts) throws IOException {
         OpenFiles files = machine.openFiles();
         PartitionLog log = files.log();
         var bucket = new BucketSource(files.applied());
@@ -82,6 +85,7 @@ public final class ReplicaRepair {
                 files.applied().logStartOffset(),
                 committedEnd(files),
                 ImmutableRangeSet.copyOf(skipped),
+                aborts,
                 machine.freeBytes());
         Optional<SegmentRepair.Result> result =
                 maintainer.unlessCompacting(() -> SegmentRepair.repairAll(log, request));
@@ -92,6 +96,17 @@ public final class ReplicaRepair {
                     "the bucket has the batches, but cannot be read: " + bucket.failure.getMessage(), bucket.failure);
         }
         return result;
+    }
+
+    /** See {@link LostMarkers#find}. Compaction does not pass damage, so it cannot change the result. */
+    public Optional<List<AbortedTransaction>> lostMarkers(RangeSet<Long> skipped, long maxBytes) throws IOException {
+        OpenFiles files = machine.openFiles();
+        long stable = files.applied().lastStableOffset();
+        long applied = files.applied().nextOffset();
+        if (stable < skipped.span().upperEndpoint() || committedEnd(files) < applied) {
+            throw new IOException("a transaction from before these offsets may still be open");
+        }
+        return LostMarkers.find(files.log(), skipped, applied, maxBytes);
     }
 
     private final class BucketSource implements BatchSource {

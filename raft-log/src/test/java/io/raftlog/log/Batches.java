@@ -109,7 +109,9 @@ final class Batches {
         }
         log.inspection().inspectSuspects(log.endOffset());
         SegmentRepair.repairAll(
-                log, new SegmentRepair.Request(List.of(), 0, log.endOffset(), TreeRangeSet.create(), Long.MAX_VALUE));
+                log,
+                new SegmentRepair.Request(
+                        List.of(), 0, log.endOffset(), TreeRangeSet.create(), List.of(), Long.MAX_VALUE));
         assertThat(log.inspection().isIntact()).isTrue();
     }
 }

@@ -397,7 +397,7 @@ class SegmentRepairProperties {
                             other -> (from, to) -> List.of(IntactBatches.read(other.disk, DIRECTORY, from, to)))
                     .toList();
             return SegmentRepair.repairAll(
-                    log, new SegmentRepair.Request(sources, 0, history.end, skipped, Long.MAX_VALUE));
+                    log, new SegmentRepair.Request(sources, 0, history.end, skipped, List.of(), Long.MAX_VALUE));
         }
 
         /** Each read fails, or has the right bytes and says rightly whether they are aborted. Known damage spares the other batches. */

@@ -256,7 +256,7 @@ class SeededReplicaTest {
                 .<BatchSource>map(directory ->
                         (start, end) -> List.of(IntactBatches.read(new LocalDisk(), directory, start, end)))
                 .toList();
-        cluster.replica(node).repair().attempt(sources, ImmutableRangeSet.of());
+        cluster.replica(node).repair().attempt(sources, ImmutableRangeSet.of(), List.of());
     }
 
     /**

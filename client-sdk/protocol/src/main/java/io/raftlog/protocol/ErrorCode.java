@@ -42,6 +42,8 @@ public enum ErrorCode {
     NODE_IN_USE(1023, false, DID_NOT_HAPPEN, "The node still holds replicas."),
     RECOVERY_REFUSED(1030, false, DID_NOT_HAPPEN, "No majority is lost, or the plan is uncertain or has changed."),
     SEVERAL_HISTORIES(1031, false, DID_NOT_HAPPEN, "The bucket has several histories of a partition: choose one."),
+    OUTCOME_NEEDED(
+            1035, false, DID_NOT_HAPPEN, "The lost records may include the end of a transaction: choose its outcome."),
 
     NOT_LEADER(
             2001,

@@ -34,7 +34,8 @@ public record SkipHandler(BiFunction<PartitionId, SkipRequest, CompletableFuture
                                 Range.closedOpen(request.getFromOffset(), request.getToOffset()),
                                 !request.getDryRun(),
                                 request.getForce(),
-                                request.getOnlyWithAborts()))
+                                request.getOnlyWithAborts(),
+                                request.getTransactions()))
                 .thenApply(lost -> {
                     var response = SkipLostRecordsResponse.newBuilder();
                     lost.asRanges()

@@ -16,6 +16,7 @@ import io.raftlog.metadata.MetadataImage;
 import io.raftlog.metadata.v1.Command;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.LogMaintainer;
+import io.raftlog.protocol.v1.SkipLostRecordsRequest;
 import io.raftlog.raft.PeerPort;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -76,8 +77,14 @@ public final class LogMaintenance implements AutoCloseable {
      * @param apply false to change nothing
      * @param force whether to go on although some nodes do not respond
      * @param onlyWithAborts whether to change nothing if a lost batch may be an abort marker that this replica knows nothing about
+     * @param transactions the outcome of the transactions that such a marker may have ended
      */
-    public record SkipRequest(Range<Long> offsets, boolean apply, boolean force, boolean onlyWithAborts) {}
+    public record SkipRequest(
+            Range<Long> offsets,
+            boolean apply,
+            boolean force,
+            boolean onlyWithAborts,
+            SkipLostRecordsRequest.Outcome transactions) {}
 
     private final OpenReplicas replicas;
     private final Supplier<Set<PartitionId>> busy;

@@ -5,6 +5,7 @@ import com.google.common.collect.RangeSet;
 import io.raftlog.broker.runtime.FullPass;
 import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.StatusNotice;
+import io.raftlog.log.AbortedTransaction;
 import io.raftlog.log.LogClosedException;
 import io.raftlog.log.SegmentRepair;
 import io.raftlog.metadata.Commands;
@@ -14,6 +15,7 @@ import io.raftlog.model.PartitionId;
 import io.raftlog.partition.PartitionReplica;
 import io.raftlog.partition.ReplicaRepair;
 import io.raftlog.protocol.ErrorCode;
+import io.raftlog.protocol.v1.SkipLostRecordsRequest.Outcome;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,6 +55,9 @@ final class ReplicaRepairer {
 
     /** A source whose compaction lags usually catches up. Only after this many attempts is the whole replica copied instead. */
     private static final int ATTEMPTS_BEFORE_REBUILD = 6;
+
+    /** A topic without transactions would be read whole. Beyond this, the operator is asked without knowing of any. */
+    private static final long MAX_MARKER_SEARCH_BYTES = 1L << 30;
 
     private record State(DamageReport report, int attempts, long dueNanos) {}
 
@@ -121,13 +126,13 @@ final class ReplicaRepairer {
                 : nanoTime.getAsLong() - state.dueNanos() >= 0
                         || repair.inspection().hasSuspects();
         if (due) {
-            attempt(replica, ImmutableRangeSet.of());
+            attempt(replica, ImmutableRangeSet.of(), List.of());
         }
         return due || releases;
     }
 
     /** Returns whether the sources were asked. If not, the reason is transient. */
-    private boolean attempt(PartitionReplica replica, RangeSet<Long> skipped) {
+    private boolean attempt(PartitionReplica replica, RangeSet<Long> skipped, List<AbortedTransaction> aborts) {
         ReplicaRepair repair = replica.repair();
         try {
             repair.inspect();
@@ -140,7 +145,7 @@ final class ReplicaRepairer {
                 damaged.remove(replica);
                 return true;
             }
-            return repair(replica, skipped);
+            return repair(replica, skipped, aborts);
         } catch (LogClosedException closedOrSeeded) {
             return false;
         } catch (IOException | RuntimeException e) {
@@ -154,10 +159,11 @@ final class ReplicaRepairer {
         }
     }
 
-    private boolean repair(PartitionReplica replica, RangeSet<Long> skipped) throws IOException {
+    private boolean repair(PartitionReplica replica, RangeSet<Long> skipped, List<AbortedTransaction> aborts)
+            throws IOException {
         ReplicaRepair repair = replica.repair();
         try (RepairPeers.Session session = peers.open(replica.id(), images.get())) {
-            Optional<SegmentRepair.Result> result = repair.attempt(session.sources(), skipped);
+            Optional<SegmentRepair.Result> result = repair.attempt(session.sources(), skipped, aborts);
             if (result.isEmpty()) {
                 return false;
             }
@@ -224,7 +230,7 @@ final class ReplicaRepairer {
             return true;
         }
         replica.repair().suspect(skip.request().offsets().lowerEndpoint());
-        if (!attempt(replica, ImmutableRangeSet.of())) {
+        if (!attempt(replica, ImmutableRangeSet.of(), List.of())) {
             return false;
         }
         Optional<DamageReport> report = reportOf(replica);
@@ -251,10 +257,19 @@ final class ReplicaRepairer {
                             + " in all copies: " + failure.get(),
                     "mend that, and run the command again. If that copy is lost, add --force");
         }
-        boolean waits =
-                skip.request().onlyWithAborts() && replica.repair().inspection().mayLackAborts();
+        boolean mayLackAborts = replica.repair().inspection().mayLackAborts();
+        boolean waits = skip.request().onlyWithAborts() && mayLackAborts;
+        List<AbortedTransaction> aborts;
+        try {
+            aborts = mayLackAborts && !waits && !lost.isEmpty()
+                    ? abortsFor(replica, lost, skip.request().transactions())
+                    : List.of();
+        } catch (RequestException refused) {
+            skip.done().completeExceptionally(refused);
+            return true;
+        }
         if (skip.request().apply() && !lost.isEmpty() && !waits) {
-            if (!attempt(replica, lost)) {
+            if (!attempt(replica, lost, aborts)) {
                 return false;
             }
             if (lost.asRanges().stream().anyMatch(replica.repair().inspection().damagedOffsets()::intersects)) {
@@ -267,6 +282,40 @@ final class ReplicaRepairer {
         }
         skip.done().complete(lost);
         return true;
+    }
+
+    /** Returns the abort markers that take the place of lost batches. Throws if an operator must choose first. */
+    private List<AbortedTransaction> abortsFor(PartitionReplica replica, RangeSet<Long> lost, Outcome outcome) {
+        if (outcome == Outcome.OUTCOME_COMMIT) {
+            return List.of();
+        }
+        boolean aborts = outcome == Outcome.OUTCOME_ABORT;
+        String offsets = DamageReport.describe(lost) + " of " + nameOf(replica);
+        Optional<List<AbortedTransaction>> found;
+        try {
+            found = replica.repair().lostMarkers(lost, aborts ? Long.MAX_VALUE : MAX_MARKER_SEARCH_BYTES);
+        } catch (IOException e) {
+            throw new RequestException(
+                    ErrorCode.STORAGE_FAILED,
+                    "node " + nodeId + " cannot tell which transactions end at " + offsets + ": " + e.getMessage(),
+                    "try again, with all offsets that health names: raftlog cluster health");
+        }
+        return found.filter(all -> aborts || all.isEmpty())
+                .orElseThrow(() -> new RequestException(
+                        ErrorCode.OUTCOME_NEEDED,
+                        found.map(ReplicaRepairer::describe).orElse("transactions") + " may have ended at " + offsets
+                                + ", and nothing says whether with a commit or an abort",
+                        "add --transactions abort to hide their records from read_committed, or --transactions commit"
+                                + " if you know that they were committed, or that the topic has none"));
+    }
+
+    private static String describe(List<AbortedTransaction> transactions) {
+        long first = transactions.stream()
+                .mapToLong(AbortedTransaction::firstOffset)
+                .min()
+                .orElseThrow();
+        return (transactions.size() == 1 ? "a transaction" : transactions.size() + " transactions")
+                + " with records from offset " + first + " on";
     }
 
     private String whyNotSkipped(PartitionReplica replica) {

@@ -60,7 +60,13 @@ public interface Admin {
      * @return the records that were given up, or would be in a dry run
      */
     CompletableFuture<List<LostRecords>> skipLostRecords(
-            TopicPartition partition, LostRecords range, boolean force, ChangeMode mode);
+            TopicPartition partition, LostRecords range, boolean force, LostOutcome transactions, ChangeMode mode);
+
+    /** Skips with {@link LostOutcome#REFUSE}. */
+    default CompletableFuture<List<LostRecords>> skipLostRecords(
+            TopicPartition partition, LostRecords range, boolean force, ChangeMode mode) {
+        return skipLostRecords(partition, range, force, LostOutcome.REFUSE, mode);
+    }
 
     /** Returns the compaction progress of each replica of a compacted topic. */
     CompletableFuture<CompactionReport> compaction(String topic);

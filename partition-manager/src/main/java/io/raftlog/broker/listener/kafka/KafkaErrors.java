@@ -157,6 +157,7 @@ final class KafkaErrors {
                     NOT_SENT,
                     RECOVERY_REFUSED,
                     SEVERAL_HISTORIES,
+                    OUTCOME_NEEDED,
                     MAJORITY_LOST,
                     NODE_FENCED,
                     NODE_REMOVED,

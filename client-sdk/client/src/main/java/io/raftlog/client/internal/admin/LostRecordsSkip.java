@@ -5,6 +5,7 @@ import io.raftlog.client.internal.routing.CallFailedException;
 import io.raftlog.client.internal.routing.ClusterRouter;
 import io.raftlog.client.internal.routing.Failure;
 import io.raftlog.model.NodeAddress;
+import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.SkipLostRecordsRequest;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Has each replica of a partition give up its lost records. One after the other, so that the later ones copy the first one's result. */
 final class LostRecordsSkip {
@@ -29,6 +31,9 @@ final class LostRecordsSkip {
             new TreeSet<>(Comparator.comparingLong(LostRecords::fromOffset).thenComparingLong(LostRecords::toOffset));
 
     private boolean answered;
+
+    /** In a dry run, the refusal of a replica that needs an outcome. Another replica may know it. */
+    private @Nullable Failure undecided;
 
     LostRecordsSkip(ClusterRouter router, SkipLostRecordsRequest request) {
         this.router = router;
@@ -51,7 +56,12 @@ final class LostRecordsSkip {
                 all = all.thenCompose(previous -> ask(node, round, last));
             }
         }
-        return all.thenApply(done -> List.copyOf(lost));
+        return all.thenApply(done -> {
+            if (undecided != null && lost.isEmpty()) {
+                throw new CallFailedException(undecided);
+            }
+            return List.copyOf(lost);
+        });
     }
 
     private CompletableFuture<Void> ask(NodeAddress node, SkipLostRecordsRequest round, boolean last) {
@@ -66,7 +76,10 @@ final class LostRecordsSkip {
                     }
                     // The nodes that respond refuse if one that may have the records is down.
                     Failure failure = CallFailedException.failureOf(thrown);
-                    if (!failure.allowsIdempotentRetry() || (last && !answered)) {
+                    if (round.getDryRun() && failure.code() == ErrorCode.OUTCOME_NEEDED) {
+                        answered = true;
+                        undecided = failure;
+                    } else if (!failure.allowsIdempotentRetry() || (last && !answered)) {
                         throw new CallFailedException(failure);
                     }
                     return null;

@@ -11,6 +11,7 @@ import io.raftlog.client.admin.GroupLag;
 import io.raftlog.client.admin.GroupLagListing;
 import io.raftlog.client.admin.GroupListing;
 import io.raftlog.client.admin.GroupRebalance;
+import io.raftlog.client.admin.LostOutcome;
 import io.raftlog.client.admin.LostRecords;
 import io.raftlog.client.admin.NewTopic;
 import io.raftlog.client.admin.NodeStatus;
@@ -177,10 +178,16 @@ public final class RoutedAdmin implements Admin {
 
     @Override
     public CompletableFuture<List<LostRecords>> skipLostRecords(
-            TopicPartition partition, LostRecords range, boolean force, ChangeMode mode) {
+            TopicPartition partition, LostRecords range, boolean force, LostOutcome transactions, ChangeMode mode) {
         var request = SkipLostRecordsRequest.newBuilder()
                 .setFromOffset(range.fromOffset())
                 .setToOffset(range.toOffset())
+                .setTransactions(
+                        switch (transactions) {
+                            case REFUSE -> SkipLostRecordsRequest.Outcome.OUTCOME_UNSPECIFIED;
+                            case ABORT -> SkipLostRecordsRequest.Outcome.OUTCOME_ABORT;
+                            case COMMIT -> SkipLostRecordsRequest.Outcome.OUTCOME_COMMIT;
+                        })
                 .setForce(force)
                 .setDryRun(mode == ChangeMode.DRY_RUN);
         return forApplications(router.beforeOperation(

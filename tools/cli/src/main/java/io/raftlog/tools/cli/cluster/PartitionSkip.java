@@ -2,6 +2,7 @@ package io.raftlog.tools.cli.cluster;
 
 import io.raftlog.client.admin.AccessCheck;
 import io.raftlog.client.admin.ChangeMode;
+import io.raftlog.client.admin.LostOutcome;
 import io.raftlog.client.admin.LostRecords;
 import io.raftlog.model.Acl.Operation;
 import io.raftlog.model.TopicPartition;
@@ -10,6 +11,7 @@ import io.raftlog.tools.admin.output.CommandFailure;
 import io.raftlog.tools.admin.output.ExitCode;
 import io.raftlog.tools.cli.command.ChangingSubcommand;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -48,6 +50,13 @@ final class PartitionSkip extends ChangingSubcommand {
     @Option(names = "--force", description = "Go on although a node that may have the records does not respond.")
     boolean force;
 
+    @Option(
+            names = "--transactions",
+            paramLabel = "abort|commit",
+            description = "The outcome of the transactions whose end was lost with the records. Without it, the command"
+                    + " fails if there are any.")
+    LostOutcome transactions = LostOutcome.REFUSE;
+
     @Option(names = "--apply", description = "Give the records up, after a confirmation.")
     boolean apply;
 
@@ -59,10 +68,11 @@ final class PartitionSkip extends ChangingSubcommand {
     @Override
     protected ExitCode run() throws Exception {
         LostRecords range = range();
-        List<LostRecords> lost = await(admin().skipLostRecords(partition, range, force, ChangeMode.DRY_RUN));
+        List<LostRecords> lost =
+                await(admin().skipLostRecords(partition, range, force, transactions, ChangeMode.DRY_RUN));
         if (apply && !lost.isEmpty()) {
             confirm("This gives up the records of " + partition + " at " + describe(lost) + ".", partition.topic());
-            lost = await(admin().skipLostRecords(partition, range, force, ChangeMode.APPLY));
+            lost = await(admin().skipLostRecords(partition, range, force, transactions, ChangeMode.APPLY));
         }
         output().print(new SkipView(partition.topic(), partition.partition(), apply, lost), this::lines);
         return ExitCode.OK;
@@ -89,6 +99,9 @@ final class PartitionSkip extends ChangingSubcommand {
         }
         ShellCommand skip =
                 ShellCommand.of("partition skip", partition.toString()).with("--offsets", offsets);
+        if (transactions != LostOutcome.REFUSE) {
+            skip = skip.with("--transactions", transactions.name().toLowerCase(Locale.ROOT));
+        }
         return List.of(
                 "would give up " + describe(view.lost()) + " of " + partition + " (nothing changed yet)",
                 "to do it: " + (force ? skip.with("--force") : skip).with("--apply"));
