@@ -7,12 +7,15 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.FileCache.FileGoneException;
 import io.raftlog.log.disk.IoThrottle;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongToIntFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds and tracks the damage of a log. A failed read or the scrub only makes a segment a <em>suspect</em>. An inspection then checks
@@ -21,6 +24,8 @@ import java.util.function.LongToIntFunction;
  * <p>Thread-safe, but only one thread at a time may call {@link #inspectSuspects}.
  */
 public final class LogInspection {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LogInspection.class);
 
     /** The result of {@link #scrub} after the last segment. */
     public static final long END = Long.MAX_VALUE;
@@ -157,6 +162,59 @@ public final class LogInspection {
         }
     }
 
+    /** Checks the unverified indexes that may lack an abort of records in a range, and throws if one is wrong. Blocks. */
+    void verifyAborts(LogView view, long from, long to) throws IOException {
+        for (Segment segment :
+                view.segments().subList(view.indexOf(from), view.segments().size())) {
+            verify(view, segment);
+            if (segment.stableOffset() >= to) {
+                return;
+            }
+        }
+    }
+
+    /** Checks the unverified indexes of the segments that begin below an offset, and throws if one is wrong. Blocks. */
+    public void verifyBelow(long offset) throws IOException {
+        LogView view = log.view();
+        for (Segment segment : view.segments().subList(0, view.indexOf(offset) + 1)) {
+            if (segment.baseOffset() < offset) {
+                verify(view, segment);
+            }
+        }
+    }
+
+    /** Readers of one segment wait for the first one's check, instead of repeating it. */
+    private void verify(LogView view, Segment segment) throws IOException {
+        if (segment.indexes().unverifiedBelow() == 0) {
+            return;
+        }
+        synchronized (segment) {
+            long below = segment.indexes().unverifiedBelow();
+            if (below == 0) {
+                return;
+            }
+            Optional<String> problem = segment.condition().indexProblem();
+            if (problem.isEmpty()) {
+                problem = check(view, segment, below, false, bytes -> true).flatMap(SegmentCondition::indexProblem);
+                problem.ifPresent(found -> suspect(segment));
+            }
+            if (problem.isPresent()) {
+                throw new CorruptLogException(segment.files().checksum(), 0, problem.get());
+            }
+        }
+    }
+
+    private void saveChecksum(Segment segment, ByteBuffer checksum) {
+        try {
+            log.replaceFile(String.valueOf(segment.files().checksum().getFileName()), checksum);
+        } catch (IOException e) {
+            LOG.warn(
+                    "{} could not be written; the next start checks the indexes again: {}",
+                    segment.files().checksum(),
+                    e.toString());
+        }
+    }
+
     /** Checks the suspects up to {@code committedEnd}, exclusive, and records their damage. Blocks. */
     public void inspectSuspects(long committedEnd) throws IOException {
         for (Segment segment : new ArrayList<>(suspects)) {
@@ -193,7 +251,17 @@ public final class LogInspection {
             return Optional.empty();
         }
         try {
-            return new SegmentCheck(segment, view.endOf(segment), epochAt).run(committedEnd, uncached, throttle);
+            var check = new SegmentCheck(segment, view.endOf(segment), epochAt);
+            Optional<SegmentCondition> found = check.run(committedEnd, uncached, throttle);
+            long unverifiedBelow = segment.indexes().unverifiedBelow();
+            if (unverifiedBelow > 0
+                    && committedEnd >= unverifiedBelow
+                    && found.filter(condition -> condition.indexProblem().isEmpty())
+                            .isPresent()) {
+                segment.setStableOffset(check.lastStableOffset());
+                segment.indexes().setVerified().ifPresent(checksum -> saveChecksum(segment, checksum));
+            }
+            return found;
         } catch (FileGoneException replaced) {
             return Optional.empty();
         } finally {

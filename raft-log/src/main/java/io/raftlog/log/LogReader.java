@@ -75,7 +75,9 @@ final class LogReader {
             // Search for aborted transactions only up to the end of this read. Otherwise each fetch would scan all
             // later aborted transactions, and a lagging consumer would need quadratic time to catch up.
             long end = range.end().offset();
-            if (snapshot.undecidedFor(offset, end).isPresent() && hasTransactions(range)) {
+            if ((snapshot.hasUnverifiedFrom(offset)
+                            || snapshot.undecidedFor(offset, end).isPresent())
+                    && hasTransactions(range)) {
                 requireDecided(snapshot, offset, end);
             }
             return snapshot.mayHaveAbortedFrom(offset) ? snapshot.abortedIn(offset, end) : List.of();
@@ -87,8 +89,9 @@ final class LogReader {
                 .anyMatch(batch -> batch.isTransactional() && !batch.isControl());
     }
 
-    /** Throws if a damaged marker may have aborted records in the range. */
-    private static void requireDecided(LogView snapshot, long from, long to) throws CorruptLogException {
+    /** Throws if the indexes may lack an abort of records in the range. */
+    private void requireDecided(LogView snapshot, long from, long to) throws IOException {
+        inspection.verifyAborts(snapshot, from, to);
         Optional<CorruptLogException> problem = snapshot.undecidedFor(from, to).flatMap(Segment::problem);
         if (problem.isPresent()) {
             throw problem.get();

@@ -96,6 +96,16 @@ record LogView(List<Segment> segments, int activeBytes, long endOffset, long tru
         return false;
     }
 
+    /** Whether the indexes of the segment with this offset, or of a later one, are unverified. */
+    boolean hasUnverifiedFrom(long offset) {
+        for (int i = indexOf(offset); i < segments.size(); i++) {
+            if (segments.get(i).indexes().unverifiedBelow() > 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     long sizeBytes() {
         long total = activeBytes;
         for (int i = 0; i < segments.size() - 1; i++) {

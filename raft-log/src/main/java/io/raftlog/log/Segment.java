@@ -37,6 +37,9 @@ public final class Segment {
 
     private volatile SegmentCondition condition = SegmentCondition.INTACT;
 
+    /** Every transaction that begins below this offset has ended in this segment or before. Known only after a check. */
+    private volatile long stableOffset;
+
     // Reference count: one for the log and one for each reader.
     private final AtomicInteger refCount = new AtomicInteger(1);
 
@@ -79,6 +82,14 @@ public final class Segment {
 
     void setCondition(SegmentCondition found) {
         condition = found;
+    }
+
+    long stableOffset() {
+        return stableOffset;
+    }
+
+    void setStableOffset(long offset) {
+        stableOffset = offset;
     }
 
     /** Scans a part of the segment's file, which {@code source} reads. */

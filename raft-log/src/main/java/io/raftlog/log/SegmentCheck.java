@@ -5,6 +5,7 @@ import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.DiskFile;
 import io.raftlog.log.disk.IoThrottle;
 import io.raftlog.log.disk.ReadableFile;
+import io.raftlog.record.TransactionMarker;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -30,6 +31,7 @@ final class SegmentCheck {
     private final List<Damage> damage = new ArrayList<>();
     private Optional<String> indexProblem;
     private long undecidedFrom;
+    private long lastStableOffset;
 
     /** The entry of the transaction index that the next abort marker must have; null after the last one. */
     private @Nullable AbortedTransaction expected;
@@ -88,6 +90,11 @@ final class SegmentCheck {
         return Optional.of(new SegmentCondition(damage, scan.wasUnreadable(), indexProblem, undecidedFrom));
     }
 
+    /** The last stable offset after the last marker that was checked; 0 if there was none. */
+    long lastStableOffset() {
+        return lastStableOffset;
+    }
+
     private void compare(SegmentScan scan, TransactionIndex.@Nullable Cursor indexed) throws IOException {
         Damage found = scan.damage();
         if (found != null) {
@@ -99,6 +106,10 @@ final class SegmentCheck {
         }
         if (scan.batch().header().maxTimestamp() > segment.maxTimestamp() && indexProblem.isEmpty()) {
             indexProblem = Optional.of("its time index does not match the timestamps");
+        }
+        if (scan.batch().header().control()) {
+            TransactionMarker.in(scan.batch().batch())
+                    .ifPresent(marker -> lastStableOffset = marker.lastStableOffset());
         }
         AbortedTransaction aborted = scan.batch().span().aborted();
         boolean isIndexed =

@@ -40,7 +40,7 @@ public final class SegmentIndexes {
 
     /**
      * The size up to which a segment without a checksum is scanned when it is loaded. Scanning all of them would delay the first
-     * start after 0.9.0 by hours.
+     * start after 0.9.0 by hours, so the indexes of a larger one stay {@linkplain #unverifiedBelow unverified}.
      */
     static final int MAX_SCANNED_BYTES = 1 << 20;
 
@@ -76,6 +76,12 @@ public final class SegmentIndexes {
     private volatile @Nullable IndexChecksum unloaded;
 
     private volatile boolean hasDamagedFiles;
+
+    private volatile long unverifiedBelow;
+
+    /** The checksum that would vouch for the index files, while they are unverified. */
+    @GuardedBy("this")
+    private @Nullable ByteBuffer withheldChecksum;
 
     /** The interval of the last {@link #downsample}. */
     @GuardedBy("this")
@@ -280,9 +286,9 @@ public final class SegmentIndexes {
                 return Evidence.CHECKSUM;
             }
             var comparison = new IndexComparison(disk, files, logBytes, this);
-            boolean matches = (checksum.isPresent() || logBytes <= MAX_SCANNED_BYTES)
-                    ? comparison.matchesBatches(covered, below)
-                    : comparison.matchesMarkers();
+            boolean scans = checksum.isPresent() || logBytes <= MAX_SCANNED_BYTES;
+            unverifiedBelow = scans ? 0 : below;
+            boolean matches = scans ? comparison.matchesBatches(covered, below) : comparison.matchesMarkers();
             return matches ? Evidence.COMPARED : Evidence.MISMATCH;
         } catch (CorruptLogException indexOrBatches) {
             return Evidence.MISMATCH;
@@ -290,14 +296,35 @@ public final class SegmentIndexes {
     }
 
     /** Writes the checksum of loaded files, so that they are compared with the log file only once. */
-    private void addChecksum(Disk disk, SegmentFiles files, int logBytes, long nextOffset) {
+    private synchronized void addChecksum(Disk disk, SegmentFiles files, int logBytes, long nextOffset) {
         try {
             ByteBuffer checksum = checksum(disk, files, nextOffset, logBytes, offsets.toBytes(), times.toBytes());
-            write(disk, files.checksum(), file -> file.write(List.of(checksum), 0));
+            if (!withhold(checksum)) {
+                write(disk, files.checksum(), file -> file.write(List.of(checksum), 0));
+            }
         } catch (IOException e) {
             // A full disk must not keep the log from opening.
             LOG.warn("{} could not be written; the next start tries again: {}", files.checksum(), e.toString());
         }
+    }
+
+    @GuardedBy("this")
+    private boolean withhold(ByteBuffer checksum) {
+        withheldChecksum = unverifiedBelow > 0 ? checksum : null;
+        return withheldChecksum != null;
+    }
+
+    /** The offset below which the indexes may have lost whole entries, because no checksum covers them; 0 if there is none. */
+    long unverifiedBelow() {
+        return unverifiedBelow;
+    }
+
+    /** Notes that the indexes match all batches below {@link #unverifiedBelow}. Returns the checksum that their files lack. */
+    synchronized Optional<ByteBuffer> setVerified() {
+        Optional<ByteBuffer> checksum = Optional.ofNullable(withheldChecksum);
+        unverifiedBelow = 0;
+        withheldChecksum = null;
+        return checksum;
     }
 
     private static Optional<OffsetIndex> readOffsets(TransactionIndex.Opener opener, SegmentFiles files, int logBytes)
@@ -437,6 +464,8 @@ public final class SegmentIndexes {
             // The files are written again from the remaining entries.
             hasDamagedFiles = false;
             saved = false;
+            withheldChecksum = null;
+            unverifiedBelow = Math.min(unverifiedBelow, offset);
             transactions.truncateTo(offset, source);
         }
         synchronized (entriesLock) {
@@ -508,6 +537,9 @@ public final class SegmentIndexes {
         }
         write(disk, files.timeIndex(), forced(file -> file.write(List.of(timeEntries), 0)));
         ByteBuffer checksum = checksum(disk, files, below, minLogBytes, offsetEntries, timeEntries);
+        if (withhold(checksum)) {
+            return;
+        }
         Content content = file -> file.write(List.of(checksum), 0);
         // A checksum that a power cut destroys counts as missing. That is worth an fsync only if there are aborted
         // transactions, which would have to be compared with their markers.

@@ -215,6 +215,8 @@ public final class LogMaintainer {
                             machine.lastStableOffset().offset(),
                             nowMs);
             if (target > start) {
+                // A time index that has lost entries makes its segment seem older.
+                log().inspection().verifyBelow(target);
                 advanceStart(start, target);
             }
         }

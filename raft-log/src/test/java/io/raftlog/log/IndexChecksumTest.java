@@ -2,8 +2,10 @@ package io.raftlog.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.log.compaction.LogCleaner;
+import io.raftlog.log.disk.CorruptLogException;
 import io.raftlog.log.disk.CrashStates;
 import io.raftlog.log.disk.SimulatedDisk;
 import io.raftlog.record.RecordBatch;
@@ -22,6 +24,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests segments that are too large to be scanned when the log is opened. Those of 0.9.0 have no checksum. */
 class IndexChecksumTest {
@@ -118,14 +121,49 @@ class IndexChecksumTest {
     }
 
     @Test
-    void aSegmentWithoutAChecksumGetsOneWithoutAScan() throws IOException {
+    void aSegmentWithoutAChecksumOpensWithoutAScanAndGetsOneFromTheScrub() throws IOException {
         stop(true, true);
         byte[] checksum = disk.contentOf(FILES.checksum());
         disk.delete(FILES.checksum());
 
         assertOpensWithoutAScan(disk);
+        assertThat(disk.files()).doesNotContainKey(FILES.checksum());
+        open(disk).inspection().scrub(0, end, bytes -> true);
 
         assertThat(disk.contentOf(FILES.checksum())).isEqualTo(checksum);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anAbortThatAnIndexWithoutAChecksumHasLostNeverCountsAsACommit(boolean sealed) throws IOException {
+        List<AbortedTransaction> aborted = log.abortedIn(0, log.endOffset());
+        stop(sealed, false);
+        disk.place(
+                FILES.transactionIndex(),
+                Arrays.copyOf(disk.contentOf(FILES.transactionIndex()), TransactionIndex.ENTRY_BYTES));
+        open(disk).close();
+        log = open(disk);
+
+        assertThatThrownBy(() -> log.findCommitted(aborted.getLast().firstOffset(), end, 1))
+                .isInstanceOf(CorruptLogException.class);
+        Batches.readAndRepair(log);
+
+        assertThat(log.abortedIn(0, end)).isEqualTo(aborted);
+    }
+
+    @Test
+    void retentionIsToldOfATimeIndexWithoutAChecksumThatHasLostItsLargestEntry() throws IOException {
+        Batches.append(log, Batches.batch(log.endOffset(), 5_000, 9_000));
+        Batches.appendSingly(log, 4, 5_000);
+        stop(true, false);
+        byte[] times = disk.contentOf(FILES.timeIndex());
+        disk.place(FILES.timeIndex(), Arrays.copyOf(times, times.length - 12));
+        log = open(disk);
+
+        assertThatThrownBy(() -> log.inspection().verifyBelow(end)).hasMessageContaining("time index");
+        Batches.readAndRepair(log);
+
+        assertThat(log.largestTimestamp()).isEqualTo(9_000);
     }
 
     @Test
