@@ -204,7 +204,7 @@ final class LogReader {
                         + snapshot.endOffset() + " of " + directory);
             }
             try {
-                PinnedLog pinned = PinnedLog.of(snapshot, endOffset);
+                PinnedLog pinned = PinnedLog.of(disk, snapshot, endOffset);
                 if (pinned != null) {
                     return pinned;
                 }

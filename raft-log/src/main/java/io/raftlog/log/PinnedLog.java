@@ -1,5 +1,6 @@
 package io.raftlog.log;
 
+import io.raftlog.log.disk.Disk;
 import io.raftlog.record.EmptyBatch;
 import io.raftlog.record.RecordBatch;
 import java.io.Closeable;
@@ -24,7 +25,7 @@ public final class PinnedLog implements Closeable {
      *
      * @param sizeBytes how many of the file's bytes belong to the pinned part of the log
      */
-    public record Part(String name, int sizeBytes) {}
+    public record Part(String name, int sizeBytes, long lastModifiedMs) {}
 
     private final List<Segment> segments;
     private final List<Part> parts;
@@ -43,7 +44,7 @@ public final class PinnedLog implements Closeable {
     }
 
     /** Returns null if a segment was deleted or replaced concurrently. The caller then retries with a new view. */
-    static @Nullable PinnedLog of(LogView view, long endOffset) throws IOException {
+    static @Nullable PinnedLog of(Disk disk, LogView view, long endOffset) throws IOException {
         List<Segment> retained = new ArrayList<>();
         List<Part> parts = new ArrayList<>();
         boolean complete = false;
@@ -56,7 +57,10 @@ public final class PinnedLog implements Closeable {
                     return null;
                 }
                 retained.add(segment);
-                parts.add(new Part(String.valueOf(segment.path().getFileName()), sizeBelow(view, segment, endOffset)));
+                parts.add(new Part(
+                        String.valueOf(segment.path().getFileName()),
+                        sizeBelow(view, segment, endOffset),
+                        disk.lastModifiedMs(segment.path())));
             }
             complete = true;
             return new PinnedLog(List.copyOf(retained), List.copyOf(parts), 0, ByteBuffer.allocate(0));
@@ -103,7 +107,12 @@ public final class PinnedLog implements Closeable {
                     offset, cursor.nextOffset(), cursor.batch().leaderEpoch());
         }
         List<Part> tail = new ArrayList<>(parts.subList(first, parts.size()));
-        tail.set(0, new Part(new SegmentFiles(Path.of(""), offset).log().toString(), size - position));
+        tail.set(
+                0,
+                new Part(
+                        new SegmentFiles(Path.of(""), offset).log().toString(),
+                        size - position,
+                        parts.get(first).lastModifiedMs()));
         release(segments.subList(0, first));
         return Optional.of(
                 new PinnedLog(segments.subList(first, segments.size()), List.copyOf(tail), position, shortened));

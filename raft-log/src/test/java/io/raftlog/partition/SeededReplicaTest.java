@@ -22,6 +22,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -83,6 +84,22 @@ class SeededReplicaTest {
         cluster.awaitAllAt(appended);
         assertThat(cluster.seeds.offeredBytes).hasValueBetween(missed, missed + 1_000);
         assertAllEqualOnDisk();
+    }
+
+    @Test
+    void aSeedKeepsTheAgeOfASegment() throws Exception {
+        appendLarge(3);
+        int lagging = stopFollowerAndPurge();
+        wipe(lagging);
+        var old = FileTime.fromMillis(1_000_000);
+        for (int node : List.of(lagging % 3 + 1, (lagging + 1) % 3 + 1)) {
+            Files.setLastModifiedTime(logFiles(node).getFirst(), old);
+        }
+
+        cluster.start(lagging);
+        cluster.awaitAllAt(appended);
+
+        assertThat(Files.getLastModifiedTime(logFiles(lagging).getFirst())).isEqualTo(old);
     }
 
     @Test

@@ -76,7 +76,7 @@ public record SeedReceiver(
                     new EntryPosition(manifest.getTerm(), manifest.getIndex()),
                     manifest.getEndOffset(),
                     manifest.getFilesList().stream()
-                            .map(file -> new SeedFile(file.getName(), file.getSizeBytes()))
+                            .map(file -> new SeedFile(file.getName(), file.getSizeBytes(), file.getLastModifiedMs()))
                             .toList(),
                     new SeedManifest.Origin(
                             manifest.getLogStartOffset(),

@@ -153,7 +153,10 @@ public final class SeedSender implements PeerPort.StreamHandler<SeedRequest, See
                 .setFingerprint(manifest.origin().fingerprint())
                 .setTruncatedTerm(manifest.origin().truncatedTerm());
         manifest.files()
-                .forEach(file -> message.addFilesBuilder().setName(file.name()).setSizeBytes(file.sizeBytes()));
+                .forEach(file -> message.addFilesBuilder()
+                        .setName(file.name())
+                        .setSizeBytes(file.sizeBytes())
+                        .setLastModifiedMs(file.lastModifiedMs()));
         return SeedResponse.newBuilder().setManifest(message).build();
     }
 }

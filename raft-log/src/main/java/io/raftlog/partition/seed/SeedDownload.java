@@ -137,6 +137,9 @@ final class SeedDownload {
                     unforced = 0;
                 }
             }
+            if (transfer.file().lastModifiedMs() > 0) {
+                disk.setLastModifiedMs(path, transfer.file().lastModifiedMs());
+            }
             force(file, path);
         }
     }

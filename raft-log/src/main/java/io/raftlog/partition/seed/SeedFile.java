@@ -7,8 +7,10 @@ import java.util.regex.Pattern;
  * node, so they are validated.
  *
  * <p>Immutable.
+ *
+ * @param lastModifiedMs the age of records without timestamps, for retention; not positive if it is unknown
  */
-public record SeedFile(String name, long sizeBytes) {
+public record SeedFile(String name, long sizeBytes, long lastModifiedMs) {
     /** File name of the checkpoint in a replica's directory. */
     public static final String CHECKPOINT = "checkpoint";
 
@@ -27,6 +29,10 @@ public record SeedFile(String name, long sizeBytes) {
             throw new IllegalArgumentException(
                     "invalid size of " + name + ": " + sizeBytes + " bytes is not in 0.." + MAX_BYTES);
         }
+    }
+
+    public SeedFile(String name, long sizeBytes) {
+        this(name, sizeBytes, 0);
     }
 
     boolean isCheckpoint() {

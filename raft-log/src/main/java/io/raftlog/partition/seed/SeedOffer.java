@@ -33,7 +33,7 @@ public final class SeedOffer implements SeedContent {
             SeedManifest.Origin origin) {
         List<SeedFile> files = new ArrayList<>();
         files.add(new SeedFile(SeedFile.CHECKPOINT, checkpoint.length));
-        log.parts().forEach(part -> files.add(new SeedFile(part.name(), part.sizeBytes())));
+        log.parts().forEach(part -> files.add(new SeedFile(part.name(), part.sizeBytes(), part.lastModifiedMs())));
         this.manifest = new SeedManifest(position, endOffset, files, origin);
         this.checkpoint = checkpoint.clone();
         this.log = log;
