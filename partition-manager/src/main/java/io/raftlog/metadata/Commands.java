@@ -164,8 +164,15 @@ public final class Commands {
     }
 
     public static Command deleteTopic(UUID topicId) {
+        return deleteTopic(topicId, List.of());
+    }
+
+    /** @param silentNodes the nodes that may miss the deletion; none below cluster level 3 */
+    public static Command deleteTopic(UUID topicId, List<Integer> silentNodes) {
         return Command.newBuilder()
-                .setDeleteTopic(DeleteTopic.newBuilder().setTopicId(ByteStrings.of(topicId)))
+                .setDeleteTopic(DeleteTopic.newBuilder()
+                        .setTopicId(ByteStrings.of(topicId))
+                        .addAllSilentNodes(silentNodes))
                 .build();
     }
 

@@ -12,12 +12,14 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * A mutable copy of the metadata that is used while a command is decided, so that later rules see the effect of earlier
@@ -178,16 +180,38 @@ final class MetadataDraft {
         change(it -> it.addBlank(larger, topic.partitions().size()));
     }
 
-    /** Deletes a topic and remembers its id. Beyond {@link #MAX_DELETED_TOPICS}, the oldest id is evicted. */
-    void delete(RegisteredTopic topic) {
+    /**
+     * Deletes a topic and remembers its id. Beyond {@link #MAX_DELETED_TOPICS}, the oldest id is evicted for which no node waits. The replicas of
+     * silent nodes count as departed until these report their deletion.
+     */
+    void delete(RegisteredTopic topic, List<Integer> silentNodes) {
+        ClusterMembership membership = membership();
         topics = topics().without(topic);
-        Set<UUID> latest = new LinkedHashSet<>(deletedTopics);
+        SequencedSet<UUID> latest = new LinkedHashSet<>(deletedTopics);
         latest.add(topic.id());
         if (latest.size() > MAX_DELETED_TOPICS) {
-            latest.remove(latest.iterator().next());
+            Set<UUID> awaited = membership.departed().keySet().stream()
+                    .map(PartitionId::topicId)
+                    .collect(Collectors.toSet());
+            // These become the newest, so that a node has time for its retired copies after its report.
+            latest.stream().takeWhile(awaited::contains).toList().forEach(latest::addLast);
+            latest.removeFirst();
         }
         deletedTopics = latest;
         change(it -> it.forgetTopic(topic.id()));
+        silentNodes.forEach(nodeId -> topic.partitionIds()
+                .filter(partition -> mayHold(nodeId, partition, topic, membership))
+                .forEach(partition -> change(it -> it.leave(partition, nodeId))));
+    }
+
+    private static boolean mayHold(
+            int nodeId, PartitionId partition, RegisteredTopic topic, ClusterMembership membership) {
+        return topic.partitions().get(partition.partition()).replicas().contains(nodeId)
+                || membership.hasLeft(partition, nodeId)
+                || membership
+                        .reassignment(partition)
+                        .filter(step -> step.involves(nodeId))
+                        .isPresent();
     }
 
     void setReplicas(PartitionId partition, List<Integer> nodeIds) {

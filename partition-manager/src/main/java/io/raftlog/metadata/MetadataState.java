@@ -100,7 +100,9 @@ public final class MetadataState {
             case REGISTER_NODE -> new RegistrationRules(draft()).register(command.getRegisterNode());
             case CREATE_TOPIC, ALTER_TOPIC, ALTER_TOPIC_DEFAULTS -> TopicDecisions.apply(draft(), command);
             case DELETE_TOPIC ->
-                deleteTopic(ByteStrings.uuid(command.getDeleteTopic().getTopicId()));
+                deleteTopic(
+                        ByteStrings.uuid(command.getDeleteTopic().getTopicId()),
+                        command.getDeleteTopic().getSilentNodesList());
             case ALTER_GROUP_CONFIGS -> alterGroupConfigs(command.getAlterGroupConfigs());
             case ALLOCATE_PRODUCER_IDS ->
                 allocateProducerIds(command.getAllocateProducerIds().getCount());
@@ -124,8 +126,8 @@ public final class MetadataState {
         return decision;
     }
 
-    private Decision deleteTopic(UUID topicId) {
-        Decision decision = TopicDecisions.delete(draft(), topicId);
+    private Decision deleteTopic(UUID topicId, List<Integer> silentNodes) {
+        Decision decision = TopicDecisions.delete(draft(), topicId, silentNodes);
         if (decision.next().topic(topicId).isEmpty()) {
             transactions.topicDeleted(topicId);
         }

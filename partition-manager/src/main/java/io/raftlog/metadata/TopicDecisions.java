@@ -211,7 +211,7 @@ final class TopicDecisions {
         return policy.checkConfigs(after, replicationFactor).or(() -> policy.checkChange(before, own, after));
     }
 
-    static Decision delete(MetadataDraft draft, UUID topicId) {
+    static Decision delete(MetadataDraft draft, UUID topicId, List<Integer> silentNodes) {
         if (draft.wasDeleted(topicId)) {
             return draft.done();
         }
@@ -219,7 +219,7 @@ final class TopicDecisions {
         if (topic == null) {
             return draft.refused(TopicRules.unknownTopicId(topicId));
         }
-        draft.delete(topic);
+        draft.delete(topic, silentNodes);
         // A leaving node may have held its last replicas in this topic.
         return new ReplicaMoves(draft).settled();
     }

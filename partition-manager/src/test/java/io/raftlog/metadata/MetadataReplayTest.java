@@ -30,6 +30,7 @@ class MetadataReplayTest {
             MetadataState.decide          1  the codec refuses an empty command
             Transactions.apply            1  the codec refuses an empty command
             MetadataCodec.validate        7  a newer level, the founding id of level 3, and the implicit default of three switches
+            MetadataDraft.delete          4  the silent nodes of level 3
             FoundingId.fromProto          1  level 3
             MetadataSnapshotCodec.toProto 1  the founding id of level 3
             MembershipRules.stepDone      1  the implicit default of a switch

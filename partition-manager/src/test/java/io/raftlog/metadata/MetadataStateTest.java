@@ -302,26 +302,32 @@ class MetadataStateTest {
     }
 
     @Test
+    void aTombstoneStaysUntilTheNodeThatMissedTheDeletionReportsIt() {
+        RegisteredTopic missed = metadata.nodes(3).create("missed", 1, 3);
+        UUID next = metadata.create("next", 1, 3).id();
+        metadata.accept(Commands.deleteTopic(missed.id(), List.of(3)));
+        MetadataState restored = restoredWith(Stream.concat(
+                        Stream.of(missed.id()),
+                        IntStream.range(1, MetadataDraft.MAX_DELETED_TOPICS)
+                                .mapToObj(i -> MetadataFixture.topicId(1_000_000 - i)))
+                .toList());
+
+        restored.apply(Commands.deleteTopic(next));
+
+        assertThat(restored.image().deletedTopics().contains(missed.id())).isTrue();
+        assertThat(restored.image().deletedTopics().size()).isEqualTo(MetadataDraft.MAX_DELETED_TOPICS);
+        restored.apply(Commands.replicaDeleted(missed.partitionId(0), 3));
+        assertThat(restored.image().membership().departed()).isEmpty();
+    }
+
+    @Test
     void theTombstoneOfTheEarliestDeletionIsDroppedAtTheLimitAlsoAfterASnapshot() {
         // Use descending ids, so that the test fails if the code sorts by id instead of by deletion time.
         List<UUID> deleted = IntStream.range(0, MetadataDraft.MAX_DELETED_TOPICS)
                 .mapToObj(i -> MetadataFixture.topicId(1_000_000 - i))
                 .toList();
         UUID orders = metadata.nodes(1).create("orders", 1, 1).id();
-        MetadataImage image = metadata.state.image();
-        var full = new MetadataImage(
-                image.version(),
-                image.level(),
-                image.founding(),
-                image.nodes(),
-                image.membership(),
-                image.indexedTopics(),
-                new LinkedHashSet<>(deleted),
-                image.groupConfigs(),
-                image.access(),
-                1);
-        var snapshot = new MetadataSnapshot(new EntryPosition(1, 1), full, metadata.state.groupLog());
-        var restored = new MetadataState(MetadataSnapshotCodec.decode(MetadataSnapshotCodec.encode(snapshot)));
+        MetadataState restored = restoredWith(deleted);
 
         restored.apply(Commands.deleteTopic(orders));
 
@@ -503,5 +509,23 @@ class MetadataStateTest {
         Refusal refusal = TopicRules.unknownTopic("order", Set.of("orders", "payments"));
 
         assertThat(refusal.hint()).isEqualTo("did you mean orders? create it: raftlog topic create order");
+    }
+
+    /** The state after a snapshot, with these tombstones. */
+    private MetadataState restoredWith(List<UUID> deleted) {
+        MetadataImage image = metadata.state.image();
+        var full = new MetadataImage(
+                image.version(),
+                image.level(),
+                image.founding(),
+                image.nodes(),
+                image.membership(),
+                image.indexedTopics(),
+                new LinkedHashSet<>(deleted),
+                image.groupConfigs(),
+                image.access(),
+                1);
+        var snapshot = new MetadataSnapshot(new EntryPosition(1, 1), full, metadata.state.groupLog());
+        return new MetadataState(MetadataSnapshotCodec.decode(MetadataSnapshotCodec.encode(snapshot)));
     }
 }

@@ -43,6 +43,9 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 public final class TopicHandler {
+    /** The cluster level from which a deletion names the nodes that may miss it. */
+    private static final int SILENT_NODES_LEVEL = 3;
+
     /** A shorter silence is often a pause, which must not skew a topic's placement for good. */
     private static final long MIN_SILENCE_MS = 3_000;
 
@@ -218,6 +221,11 @@ public final class TopicHandler {
     }
 
     private CompletableFuture<RegisteredTopic> delete(RegisteredTopic topic, boolean dryRun) {
-        return metadata.change(Commands.deleteTopic(topic.id()), dryRun).thenApply(image -> topic);
+        List<Integer> silent = peers.get().stream()
+                .filter(peer -> peer.state() != PeerHealth.State.HEARD
+                        && metadata.image().level() >= SILENT_NODES_LEVEL)
+                .map(PeerHealth::nodeId)
+                .toList();
+        return metadata.change(Commands.deleteTopic(topic.id(), silent), dryRun).thenApply(image -> topic);
     }
 }
