@@ -31,6 +31,7 @@ import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.broker.storage.SeedReceiver;
 import io.raftlog.broker.storage.SeedSender;
 import io.raftlog.broker.storage.SeedThrottle;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.format.Format;
 import io.raftlog.log.Throttle;
 import io.raftlog.metadata.LatestMetadata;
@@ -214,7 +215,8 @@ record Consensus(
                                 storage.founding(),
                                 storage.generation(),
                                 storage.epochs(),
-                                node.security())),
+                                node.security()),
+                        EventLoops.countFor(Runtime.getRuntime().availableProcessors())),
                 groupId -> {
                     if (!groupId.equals(metadataGroupId)) {
                         return storage.replicas().open(PartitionId.fromUuid(groupId));

@@ -16,6 +16,7 @@ import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.login.Logins;
 import io.raftlog.broker.storage.OpenFileLimit;
 import io.raftlog.budget.NodeBudgets;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.format.NewerCommandException;
 import io.raftlog.log.disk.NewerFormatException;
 import io.raftlog.model.NodeAddress;
@@ -73,6 +74,7 @@ final class Listeners {
     static GrpcListener clients(
             NodeConfig.Listener settings,
             NodeContext node,
+            EventLoops loops,
             Api api,
             Handlers handlers,
             Logins logins,
@@ -86,6 +88,7 @@ final class Listeners {
                     listen,
                     config.clusterId(),
                     new ClientServices(api, handlers, IN_FLIGHT_BYTES_PER_STREAM),
+                    loops,
                     node.threads().requests(),
                     node.budgets(),
                     config.limits().maxIdle(),
@@ -97,13 +100,15 @@ final class Listeners {
         }
     }
 
-    static KafkaListener kafka(NodeConfig.Listener settings, NodeContext node, Logins logins, KafkaBackend backend)
+    static KafkaListener kafka(
+            NodeConfig.Listener settings, NodeContext node, EventLoops loops, Logins logins, KafkaBackend backend)
             throws NodeStartException {
         NodeAddress listen = settings.listen();
         requireKnownHost(listen, ConfigKeys.KAFKA_LISTEN);
         try {
             return KafkaListener.start(
                     listen,
+                    loops,
                     node.clock(),
                     node.budgets(),
                     node.tlsOf(settings),

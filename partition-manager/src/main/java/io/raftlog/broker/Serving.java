@@ -67,6 +67,7 @@ import io.raftlog.broker.transaction.TransactionGate;
 import io.raftlog.broker.transaction.TransactionMarkers;
 import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.UserShare;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.format.Format;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.metadata.transaction.Transaction;
@@ -196,7 +197,8 @@ record Serving(
         List<KafkaListener> kafka = new ArrayList<>();
         for (NodeConfig.Listener each :
                 config.kafka().map(NodeConfig.KafkaListenerConfig::listeners).orElse(List.of())) {
-            KafkaListener listener = startKafka(each, node, handlers, leaderHandler, creation, shared);
+            KafkaListener listener =
+                    startKafka(each, node, consensus.host().loops(), handlers, leaderHandler, creation, shared);
             kafka.add(listener);
             NodeAddress advertised = each.advertised().orElse(listener.address());
             kafkaAddresses.put(each.name(), advertised);
@@ -564,6 +566,7 @@ record Serving(
                 .add(Listeners.clients(
                         settings,
                         node,
+                        consensus.host().loops(),
                         shared.api(),
                         handlers,
                         shared.logins(),
@@ -577,6 +580,7 @@ record Serving(
     private static KafkaListener startKafka(
             NodeConfig.Listener settings,
             NodeContext node,
+            EventLoops loops,
             Handlers handlers,
             LeaderHandler leaders,
             TopicCreation creation,
@@ -595,7 +599,7 @@ record Serving(
                 new ProduceRound.Factory(handlers.produce(), shared.transactionGate(), shared.metadata()),
                 new KafkaGroups(shared.coordinator(), node.images()),
                 threads.bulk());
-        KafkaListener listener = node.resources().add(Listeners.kafka(settings, node, shared.logins(), backend));
+        KafkaListener listener = node.resources().add(Listeners.kafka(settings, node, loops, shared.logins(), backend));
         address.complete(settings.advertised().orElse(listener.address()));
         LOG.info("node {} serves Kafka clients at {}", node.config().nodeId(), address.join());
         return listener;

@@ -11,7 +11,7 @@ import java.util.concurrent.Executor;
  * Holds the high watermark (the first offset that is not known to be committed) and the readers that wait for it to
  * advance. A second instance tracks the last stable offset.
  *
- * <p>Thread-safe; advanced by the apply thread alone.
+ * <p>Thread-safe; advanced by one thread at a time.
  */
 final class HighWatermark {
     private record Waiter(long offset, CompletableFuture<Void> reached) {}
@@ -20,7 +20,7 @@ final class HighWatermark {
     private final Executor executor;
     private volatile long offset;
 
-    /** @param executor runs the readers' continuations, so that a slow reader never delays the apply thread */
+    /** @param executor wakes the readers, except after {@link #advance} */
     HighWatermark(Executor executor, long offset) {
         this.executor = executor;
         this.offset = offset;
@@ -30,26 +30,27 @@ final class HighWatermark {
         return offset;
     }
 
+    /** Wakes the readers within this call, which spares each write a switch between threads. Their continuations must not block. */
     void advance(long to) {
         if (to < offset) {
             throw new IllegalStateException("the readable offset would decrease from " + offset + " to " + to);
         }
         offset = to;
-        wake(false);
+        wake(false, Runnable::run);
     }
 
     /** Sets the offset after a truncation or a seed, which may lower it. */
     void reset(long to) {
         offset = to;
-        wake(false);
+        wake(false, executor);
     }
 
     /** Wakes all waiting readers. Called when this replica becomes or ceases to be the leader. */
     void wakeAll() {
-        wake(true);
+        wake(true, executor);
     }
 
-    private void wake(boolean all) {
+    private void wake(boolean all, Executor waker) {
         List<Waiter> reached = new ArrayList<>();
         synchronized (waiters) {
             waiters.removeIf(waiter -> {
@@ -61,7 +62,7 @@ final class HighWatermark {
             });
         }
         if (!reached.isEmpty()) {
-            executor.execute(() -> reached.forEach(waiter -> waiter.reached().complete(null)));
+            waker.execute(() -> reached.forEach(waiter -> waiter.reached().complete(null)));
         }
     }
 

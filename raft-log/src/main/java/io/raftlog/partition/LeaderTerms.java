@@ -91,7 +91,7 @@ final class LeaderTerms {
         AppliedCommands applied = files.get().applied();
         long appliedIndex = applied.position().map(EntryPosition::index).orElse(-1L);
         files.get().writes().settleEnd(appliedIndex, applied.nextOffset());
-        leader = new PartitionLeader(ofTerm, applied, group.get(), limits, executor, () -> settle(ofTerm));
+        leader = new PartitionLeader(ofTerm, applied, group.get(), limits, () -> settle(ofTerm));
         LOG.debug("partition {} accepts appends in term {} from offset {}", id, ofTerm, applied.nextOffset());
         wakeReaders.run();
     }

@@ -45,6 +45,10 @@ public interface LocalPartition {
 
     CompletableFuture<Void> readableAsFollower(long offset, Isolation isolation);
 
+    default OptionalLong recentBytesFrom(long offset) {
+        return OptionalLong.empty();
+    }
+
     void announceCommits(Duration duration);
 
     CompletableFuture<Void> leadershipChange();

@@ -19,12 +19,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles appends on the leader during one term. It accepts or refuses batches in the order of their arrival, and
- * assigns offsets. Batches that arrive while an entry is in flight are proposed together as the next Raft entry (group
+ * assigns offsets. Batches that arrive in one iteration of the event loop, or while an entry is in flight, are proposed together as the next Raft entry (group
  * commit). The queue is unbounded, because the listeners limit the bytes in flight.
  *
  * <p>After a failed proposal the instance accepts no more appends, because its speculative state may no longer match
@@ -57,7 +56,7 @@ final class PartitionLeader {
     private final PartitionState speculative;
     private final RaftGroupHandle group;
     private final Limits limits;
-    private final Executor executor;
+
     private final Runnable onFailure;
     private final UnknownProducers unknown = new UnknownProducers();
 
@@ -72,6 +71,10 @@ final class PartitionLeader {
 
     @GuardedBy("this")
     private boolean entryInFlight;
+    /** Whether the event loop has been asked to propose the waiting batches. */
+    @GuardedBy("this")
+    private boolean proposalQueued;
+
     /** Whether the partition has joined a round that has not begun yet. */
     @GuardedBy("this")
     private boolean awaitsRound;
@@ -81,24 +84,18 @@ final class PartitionLeader {
 
     /**
      * @param applied the applied state, which must include every entry proposed so far
-     * @param executor proposes the next entry after the previous one completes, so that Ratis' callback thread does not
-     *     block
+     *
      * @param onFailure called once, when a proposal fails
      */
-    PartitionLeader(
-            long term,
-            AppliedCommands applied,
-            RaftGroupHandle group,
-            Limits limits,
-            Executor executor,
-            Runnable onFailure) {
+    PartitionLeader(long term, AppliedCommands applied, RaftGroupHandle group, Limits limits, Runnable onFailure) {
+
         this.term = term;
         this.applied = applied;
         this.producers = new InFlightProducers(applied);
         this.speculative = applied.speculativeCopy(producers);
         this.group = group;
         this.limits = limits;
-        this.executor = executor;
+
         this.onFailure = onFailure;
     }
 
@@ -359,12 +356,22 @@ final class PartitionLeader {
                         : result);
     }
 
-    /** Proposes one entry at a time, so that entries enter the Raft log in the order of their offsets. */
     private void proposeWaiting() {
-        for (List<PendingBatch> entry = takeEntry(); entry != null; entry = takeEntry()) {
-            List<PendingBatch> proposed = entry;
+        synchronized (this) {
+            if (proposalQueued || !mayPropose()) {
+                return;
+            }
+            proposalQueued = true;
+        }
+        group.execute(this::proposeEntry);
+    }
+
+    /** Proposes one entry at a time, so that entries enter the Raft log in the order of their offsets. */
+    private void proposeEntry() {
+        List<PendingBatch> entry = takeEntry();
+        if (entry != null) {
             long proposedNanos = limits.rounds().nanoTime();
-            propose(proposed).whenComplete((reply, failure) -> settled(proposed, proposedNanos, failure));
+            propose(entry).whenComplete((reply, failure) -> settled(entry, proposedNanos, failure));
         }
     }
 
@@ -373,6 +380,7 @@ final class PartitionLeader {
     }
 
     private synchronized @Nullable List<PendingBatch> takeEntry() {
+        proposalQueued = false;
         if (!mayPropose()) {
             return null;
         }
@@ -438,21 +446,15 @@ final class PartitionLeader {
             fail(entry, failure);
             return;
         }
-        boolean more;
         synchronized (this) {
             entryInFlight = false;
-            awaitsRound = awaitsRound
-                    || (hasBacklog(entry)
-                            && limits.rounds().join(proposedNanos, () -> executor.execute(this::beginRound)));
+            awaitsRound = awaitsRound || (hasBacklog(entry) && limits.rounds().join(proposedNanos, this::beginRound));
             producers.removeApplied();
             for (PendingBatch batch : entry) {
                 pending.remove(batch.baseOffset());
             }
-            more = mayPropose();
         }
-        if (more) {
-            executor.execute(this::proposeWaiting);
-        }
+        proposeWaiting();
         long logStart = applied.logStartOffset();
         for (PendingBatch batch : entry) {
             batch.future()

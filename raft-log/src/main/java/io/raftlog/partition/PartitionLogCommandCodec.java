@@ -331,4 +331,9 @@ final class PartitionLogCommandCodec {
             batches.set(index, batches.get(index).ownedBy(new String(owner, UTF_8)));
         }
     }
+
+    /** Whether an encoded command is a {@link Truncate}. */
+    static boolean isTruncation(ByteBuffer bytes) {
+        return bytes.remaining() > 1 && bytes.get(bytes.position() + 1) == TRUNCATE;
+    }
 }

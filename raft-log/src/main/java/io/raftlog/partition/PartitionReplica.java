@@ -368,6 +368,12 @@ public final class PartitionReplica implements LocalPartition {
         return end.above(offset);
     }
 
+    /** An upper bound for the committed bytes from an offset on, if they were just written, and so are read without the disk. Otherwise empty. */
+    @Override
+    public OptionalLong recentBytesFrom(long offset) {
+        return machine.recentBytesFrom(offset);
+    }
+
     /**
      * Makes this leader tell its followers of each commit at once, for the given time from now. Otherwise they learn of
      * a commit with the next entry or heartbeat, and their readers get the last record that much later.

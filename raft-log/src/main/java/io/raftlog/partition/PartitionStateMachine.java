@@ -29,6 +29,7 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -66,6 +67,8 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     private volatile OpenFiles files;
     /** Last Raft entry included in the installed seed; -1 if none was installed. */
     private volatile long seededThrough = -1;
+
+    private volatile RecentAppends recent = RecentAppends.NONE;
 
     private volatile @Nullable String rebuildReason;
 
@@ -163,6 +166,12 @@ final class PartitionStateMachine implements LogBackedStateMachine {
 
     HighWatermark highWatermark() {
         return highWatermark;
+    }
+
+    /** See {@link PartitionReplica#recentBytesFrom}. */
+    OptionalLong recentBytesFrom(long offset) {
+        long end = highWatermark.offset();
+        return recent.bytesFrom(offset, end, System.nanoTime());
     }
 
     /** The last stable offset, which is the upper limit for read-committed fetches. */
@@ -390,6 +399,11 @@ final class PartitionStateMachine implements LogBackedStateMachine {
     }
 
     @Override
+    public boolean mayBlockToApply(ByteBuffer command) {
+        return PartitionLogCommandCodec.isTruncation(command);
+    }
+
+    @Override
     public ByteBuffer apply(EntryPosition position, ByteBuffer command) {
         PartitionLogCommand decoded;
         try {
@@ -424,6 +438,9 @@ final class PartitionStateMachine implements LogBackedStateMachine {
                     current.writes().endOffset(),
                     "the partition log ends here, but " + position + " extends to offset " + applied.nextOffset()
                             + ": acknowledged bytes are missing");
+        }
+        if (command instanceof AppendBatches append) {
+            recent = recent.with(append.baseOffset(), append.nextOffset(), append.sizeBytes(), System.nanoTime());
         }
         highWatermark.advance(applied.nextOffset());
         lastStableOffset.advance(applied.lastStableOffset());

@@ -93,7 +93,7 @@ public interface PeerPort {
     void addNode(RaftMember node);
 
     /**
-     * Calls another node. Never blocks. The future may complete on the thread that reads the connection, so dependent
+     * Calls another node. Never blocks. The future may complete on an event loop, so dependent
      * actions must not block. It fails with an {@link IOException} or a {@link java.util.concurrent.TimeoutException};
      * the node may have handled the request in both cases. A call that times out before it is sent is dropped.
      */
@@ -103,7 +103,7 @@ public interface PeerPort {
     /**
      * Opens a stream to another node. Blocks until the node has accepted it.
      *
-     * @param readTimeout the timeout for the node's acceptance, and for each {@link Stream#receive}
+     * @param readTimeout the timeout for the node's acceptance, and for each {@link Stream#receive} and {@link Stream#send}
      * @throws java.net.ConnectException if the connection is refused, which means that no process listens at the
      *     node's address
      * @throws RemoteFailureException if the node does not serve the method, for example because it is starting or
@@ -112,7 +112,7 @@ public interface PeerPort {
     <Q extends Message, R extends Message> Stream<Q, R> open(int nodeId, Method<Q, R> method, Duration readTimeout)
             throws IOException;
 
-    /** Serves the calls of a method. The handler runs on the thread that reads the connection, and must not block. */
+    /** Serves the calls of a method. A connection's handlers run one at a time, so one that blocks delays that node's other calls. */
     <Q extends Message, R extends Message> Registration serveCalls(
             Method<Q, R> method, Function<Q, CompletableFuture<R>> handler);
 

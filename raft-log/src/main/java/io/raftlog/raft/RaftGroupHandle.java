@@ -47,6 +47,9 @@ public interface RaftGroupHandle {
 
     RaftGroupStatus status();
 
+    /** Runs a task on the replica's event loop, once that has read its sockets. The task must not block. */
+    void execute(Runnable task);
+
     /**
      * Returns the cluster level known to this node, which may be stale but is never too high. Commands and files are
      * written in the {@linkplain io.raftlog.format.Format formats} of this level.

@@ -9,8 +9,8 @@ import java.util.Optional;
 /**
  * A state machine that a Raft group replicates: every replica applies the committed commands in order.
  *
- * <p>The group's apply thread calls {@link #apply}, {@link #passed}, {@link #leaderReady} and {@link #opened}; other
- * methods may be called by any thread. No method may block on the group itself. An exception from a {@code validate}
+ * <p>{@link #apply}, {@link #passed}, {@link #leaderReady} and the {@code validate} methods run one at a time, usually on an event
+ * loop, and must not block; see {@link #mayBlockToApply}. Other methods may be called by any thread. No method may block on the group itself. An exception from a {@code validate}
  * method refuses the command. An exception from any other method halts the process, because skipping an entry would let
  * replicas diverge silently.
  */
@@ -54,8 +54,7 @@ public interface ReplicatedStateMachine {
     default void validateForwarded(ByteBuffer command, int nodeId) {}
 
     /**
-     * Throws if this replica could not write or apply the entries. A follower calls this before it appends them, on the
-     * thread that reads the connection.
+     * Throws if this replica could not write or apply the entries. A follower calls this before it appends them.
      *
      * @param preceding the commands between the applied state and the entries, newest first; valid only during this
      *     call
@@ -72,12 +71,17 @@ public interface ReplicatedStateMachine {
      */
     ByteBuffer apply(EntryPosition position, ByteBuffer command);
 
+    /** Whether {@link #apply} may wait for the disk with this command, and so must not run on an event loop. */
+    default boolean mayBlockToApply(ByteBuffer command) {
+        return false;
+    }
+
     /** Called in place of {@link #apply} for an entry without a command, which Raft itself has appended. */
     default void passed(EntryPosition position) {}
 
     /**
-     * Captures the current state as a checkpoint, which the caller then writes. Must be fast, because it blocks the
-     * apply thread. Returns empty if nothing was applied yet, or if the state machine does not support checkpoints.
+     * Captures the current state as a checkpoint, which the caller then writes. Must be fast, because {@link #apply}
+     * waits for it. Returns empty if nothing was applied yet, or if the state machine does not support checkpoints.
      * Without checkpoints, the Raft log is never purged.
      */
     default Optional<Checkpoint> checkpoint() {

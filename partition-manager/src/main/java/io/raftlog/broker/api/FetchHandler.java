@@ -6,6 +6,7 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.broker.runtime.RequestTimer;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.model.PartitionId;
 import io.raftlog.partition.Isolation;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -48,6 +50,9 @@ public final class FetchHandler {
      */
     static final int MAX_MIN_BYTES = FetchRound.MAX_PARTITION_BYTES / 2;
 
+    /** An event loop reads at most this many bytes for one fetch. */
+    private static final long MAX_BYTES_ON_LOOP = 512 << 10;
+
     private static final Refusal NO_MEMORY = new Refusal(
             ErrorCode.BUSY,
             "this node's memory for fetch responses is exhausted",
@@ -65,7 +70,7 @@ public final class FetchHandler {
     /**
      * @param memory limits the memory for records that were read and are still being sent
      * @param maxBytes the maximum size of one response, even if the request allows more
-     * @param executor reads the partitions again when a long poll wakes up
+     * @param executor reads the partitions, unless an event loop can
      * @param random chooses the partition that is served first
      */
     public FetchHandler(
@@ -264,12 +269,41 @@ public final class FetchHandler {
                 request.targets(),
                 request.isolation(),
                 request.reader());
-        CompletableFuture<FetchReply<B>> reply =
-                new PendingFetch<>(bounded, order, replicas, delivery, timer, executor).start();
+        CompletableFuture<FetchReply<B>> reply = new PendingFetch<>(
+                        bounded,
+                        order,
+                        replicas,
+                        delivery,
+                        timer,
+                        round -> executorFor(bounded).execute(round))
+                .start();
         // Return the original future, not a dependent one, because the caller's cancellation must reach the pending
         // fetch.
         reply.thenAccept(this::recordMetrics);
         return reply;
+    }
+
+    /** A consumer that keeps up reads only what was just written. The event loop that has its request, or has woken it, does that itself. */
+    private Executor executorFor(FetchRequest request) {
+        return EventLoops.current()
+                .<Executor>map(loop -> loop)
+                .filter(loop -> isRecent(request))
+                .orElse(executor);
+    }
+
+    private boolean isRecent(FetchRequest request) {
+        long bytes = 0;
+        for (FetchRequest.Target target : request.targets()) {
+            OptionalLong recent = replicas.routing()
+                    .find(target.partition())
+                    .map(partition -> partition.recentBytesFrom(target.offset()))
+                    .orElse(OptionalLong.empty());
+            bytes += recent.orElse(MAX_BYTES_ON_LOOP + 1);
+            if (bytes > MAX_BYTES_ON_LOOP) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private void recordMetrics(FetchReply<?> reply) {

@@ -2,6 +2,7 @@ package io.raftlog.broker.runtime;
 
 import io.raftlog.budget.HeapShare;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.eventloop.EventLoops;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -12,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  * The threads that the requests of a node share.
  *
  * @param requests runs request handlers and file reads
- * @param commits runs commit callbacks; a separate pool, so that requests do not delay acknowledgements
+ * @param commits runs what follows a change of a queue or of a leader; a separate pool, so that requests do not delay it
  * @param codecs validates compressed batches; a separate pool, so that decompression does not delay other requests
  * @param bulk runs work that may cost far more than the size of its request suggests: batches that expand much or are slow
  *     to compress, searches by time, the compaction of large batches, and requests with long lists
@@ -55,9 +56,11 @@ public record NodeThreads(
         return (int) Math.max(1, Math.min(processors, share.bytes() / share.bytes(HeapShare.MIN_HEAP)));
     }
 
+    /** An alarm that a data loop sets runs on that loop, because the thread of the alarms would have to be woken for it. */
     public RequestTimer timer() {
         return (delay, action) -> {
-            Future<?> due = alarms.schedule(action, delay.toMillis(), TimeUnit.MILLISECONDS);
+            Future<?> due =
+                    EventLoops.current().orElse(alarms).schedule(action, delay.toMillis(), TimeUnit.MILLISECONDS);
             return () -> due.cancel(false);
         };
     }

@@ -103,7 +103,7 @@ public final class LocalDisk implements Disk {
         // Use an AsynchronousFileChannel, because an interrupt closes a FileChannel and could thereby hide a failed
         // sync.
         try (AsynchronousFileChannel channel = AsynchronousFileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
+            Forces.run(channel, /* metadata= */ true);
         }
     }
 

@@ -198,7 +198,7 @@ final class LocalFile implements DiskFile {
     @Override
     public void force() throws IOException {
         long start = System.nanoTime();
-        channel.force(false);
+        Forces.run(channel, /* metadata= */ false);
         onForce.accept(System.nanoTime() - start);
     }
 

@@ -2,6 +2,8 @@ package io.raftlog.raft.election;
 
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ReplicaPosition;
+import io.raftlog.raft.owner.OwnedReplica;
+import io.raftlog.raft.owner.OwnedReplicas;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.RatisCandidate;
@@ -11,6 +13,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
@@ -27,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe.
  */
-public record ElectionTrigger(RaftServer server) {
+public record ElectionTrigger(RaftServer server, OwnedReplicas replicas) {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionTrigger.class);
 
     /**
@@ -53,22 +58,28 @@ public record ElectionTrigger(RaftServer server) {
         }
     }
 
+    /** See {@link RatisCandidate#startElection}. Blocks until the replica's vote is durable. */
     public boolean startElection(UUID groupId) throws IOException {
-        RaftServer.Division division = division(groupId);
-        try {
-            return RatisCandidate.startElection(division);
-        } catch (IllegalStateException e) {
-            if (division.getInfo().isAlive()) {
-                throw e;
-            }
-            LOG.debug("group {} was removed while it wrote its vote", groupId, e);
-            return false;
-        }
+        return inStep(groupId, /* mayBlock= */ true, RatisCandidate::startElection);
     }
 
-    /** See {@link RatisCandidate#startElectionIfLeaderless}. */
+    /** See {@link RatisCandidate#startElectionIfLeaderless}. Blocks until the replica's turn. */
     boolean startElectionIfLeaderless(UUID groupId) throws IOException {
-        return RatisCandidate.startElectionIfLeaderless(division(groupId));
+        return inStep(groupId, /* mayBlock= */ false, RatisCandidate::startElectionIfLeaderless);
+    }
+
+    private boolean inStep(UUID groupId, boolean mayBlock, Predicate<RaftServer.Division> start) throws IOException {
+        OwnedReplica replica = replicas.get(RaftGroupId.valueOf(groupId));
+        try {
+            return replica.call(() -> mayBlock, () -> CompletableFuture.completedFuture(start.test(replica.division())))
+                    .join();
+        } catch (CompletionException e) {
+            if (replica.isOpen()) {
+                throw e;
+            }
+            LOG.debug("group {} was removed before its election", groupId, e);
+            return false;
+        }
     }
 
     /** Resets the group's election timer. */

@@ -1,5 +1,6 @@
 package io.raftlog.raft.host;
 
+import io.raftlog.raft.owner.OwnedReplicas;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -25,10 +26,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class AdminRequests {
     private final RaftServer server;
+    private final OwnedReplicas replicas;
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
 
-    AdminRequests(RaftServer server) {
+    AdminRequests(RaftServer server, OwnedReplicas replicas) {
+        this.replicas = replicas;
         this.server = server;
     }
 
@@ -38,7 +41,7 @@ final class AdminRequests {
                 clientId, server.getId(), callIds.incrementAndGet(), group, /* format= */ false));
     }
 
-    /** Closes a group, and keeps its files. */
+    /** Makes Ratis forget a group that is closed, and keeps its files. */
     RaftClientReply remove(UUID groupId) throws IOException {
         return server.groupManagement(GroupManagementRequest.newRemove(
                 clientId,
@@ -52,12 +55,13 @@ final class AdminRequests {
     /** Sets the group's voters to the peers of {@code group}. This node must be the leader. */
     CompletableFuture<RaftClientReply> setVoters(RaftGroup group) {
         try {
-            return server.setConfigurationAsync(new SetConfigurationRequest(
-                    clientId,
-                    server.getId(),
-                    group.getGroupId(),
-                    callIds.incrementAndGet(),
-                    List.<RaftPeer>copyOf(group.getPeers())));
+            return replicas.get(group.getGroupId())
+                    .submit(new SetConfigurationRequest(
+                            clientId,
+                            server.getId(),
+                            group.getGroupId(),
+                            callIds.incrementAndGet(),
+                            List.<RaftPeer>copyOf(group.getPeers())));
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -67,13 +71,14 @@ final class AdminRequests {
     CompletableFuture<RaftClientReply> transferLeadership(
             UUID groupId, @Nullable RaftPeerId successor, Duration timeout) {
         try {
-            return server.transferLeadershipAsync(new TransferLeadershipRequest(
-                    clientId,
-                    server.getId(),
-                    RaftGroupId.valueOf(groupId),
-                    callIds.incrementAndGet(),
-                    successor,
-                    timeout.toMillis()));
+            return replicas.get(RaftGroupId.valueOf(groupId))
+                    .submit(new TransferLeadershipRequest(
+                            clientId,
+                            server.getId(),
+                            RaftGroupId.valueOf(groupId),
+                            callIds.incrementAndGet(),
+                            successor,
+                            timeout.toMillis()));
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }

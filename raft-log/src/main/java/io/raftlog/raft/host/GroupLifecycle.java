@@ -3,13 +3,11 @@ package io.raftlog.raft.host;
 import io.raftlog.raft.GroupQuarantinedException;
 import io.raftlog.raft.ReplicaHistory;
 import io.raftlog.raft.machine.RatisStateMachine;
+import io.raftlog.raft.owner.OwnedReplicas;
 import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.raft.workaround.BoundedClose;
-import io.raftlog.raft.workaround.ClosingCandidate;
-import io.raftlog.raft.workaround.ClosingLeader;
 import io.raftlog.raft.workaround.ExpectedCloses;
 import io.raftlog.raft.workaround.NewReplicaVotes;
-import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -18,6 +16,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -34,10 +33,13 @@ import org.apache.ratis.server.RaftServer;
  * <p>Thread-safe.
  */
 final class GroupLifecycle {
+    /** Each close writes a checkpoint, and holds files open meanwhile. */
+    private static final int PARALLEL_CLOSES = 16;
+
     private final RaftServer server;
     private final AdminRequests requests;
     private final GatedGroups gate;
-    private final PausedGroups paused;
+    private final OwnedReplicas replicas;
     private final NewReplicaVotes newReplicas;
     private final ExpectedCloses closes;
     private final BoundedClose bounded;
@@ -48,14 +50,14 @@ final class GroupLifecycle {
             RaftServer server,
             AdminRequests requests,
             GatedGroups gate,
-            PausedGroups paused,
+            OwnedReplicas replicas,
             NewReplicaVotes newReplicas,
             ExpectedCloses closes,
             BoundedClose bounded) {
         this.server = server;
         this.requests = requests;
         this.gate = gate;
-        this.paused = paused;
+        this.replicas = replicas;
         this.newReplicas = newReplicas;
         this.closes = closes;
         this.bounded = bounded;
@@ -80,13 +82,13 @@ final class GroupLifecycle {
         }
         admit(groupId, history);
         newReplicas.opens(group.getGroupId(), history);
-        paused.pause(group.getGroupId());
+
         try {
             requireSuccess(requests.add(group));
         } catch (AlreadyExistsException alreadyOpen) {
             return;
         } finally {
-            paused.resume(group.getGroupId());
+
             gate.abandon(groupId);
         }
     }
@@ -145,42 +147,28 @@ final class GroupLifecycle {
     }
 
     /**
-     * Closes a group once its RPCs in flight have returned. If they do not return in time, the group stays open.
+     * Closes a group. If that takes too long, the call fails and the close goes on.
      *
      * @param expect registers the close in {@link #closes}
      */
     private void close(UUID groupId, Consumer<UUID> expect) throws IOException {
         RaftGroupId group = RaftGroupId.valueOf(groupId);
         requireNotClosing(groupId);
-        paused.pause(group);
-        try {
-            paused.drain(group, bounded.timeout());
-            expect.accept(groupId);
-            closing.add(groupId);
-            // Pauses are counted. Add a second one for the closing thread, which may outlast this call and ends that
-            // pause when it is done.
-            paused.pause(group);
-            if (bounded.of("group " + groupId, () -> closeDrained(group)).isEmpty()) {
-                throw new IOException("group " + groupId + " did not close within "
-                        + bounded.timeout().toSeconds() + " s");
-            }
-        } finally {
-            paused.resume(group);
+        expect.accept(groupId);
+        closing.add(groupId);
+        if (bounded.of("group " + groupId, () -> closeNow(group)).isEmpty()) {
+            throw new IOException("group " + groupId + " did not close within "
+                    + bounded.timeout().toSeconds() + " s");
         }
     }
 
-    /**
-     * Closes a group that has no RPCs in flight. Runs on a separate thread, which continues even if the caller times
-     * out.
-     */
-    private RaftGroupId closeDrained(RaftGroupId group) throws IOException {
+    /** Runs on a separate thread, which continues even if the caller times out. */
+    private RaftGroupId closeNow(RaftGroupId group) throws IOException {
         try {
             RaftServer.Division replica = server.getDivision(group);
             RatisStateMachine machine = machine(replica);
-            ClosingCandidate candidate = ClosingCandidate.of(replica);
+            replicas.find(group).ifPresent(owned -> owned.close().join());
             requireSuccess(requests.remove(group.getUuid()));
-            candidate.awaitCurrentWrite();
-            ClosingLeader.awaitCurrentEvent(replica);
             if (closes.expectsDeletion(group.getUuid())) {
                 machine.discardLog();
             }
@@ -189,7 +177,7 @@ final class GroupLifecycle {
             ((PeerTransport) server.getServerRpc()).forget(group.getUuid());
             return group;
         } finally {
-            paused.resume(group);
+
             closing.remove(group.getUuid());
         }
     }
@@ -239,6 +227,12 @@ final class GroupLifecycle {
             List<RaftServer.Division> hosted = divisions().toList();
             List<RaftServer.Division> open =
                     hosted.stream().filter(GroupLifecycle::isUsable).toList();
+            replicas.all().stream()
+                    .gather(Gatherers.mapConcurrent(
+                            PARALLEL_CLOSES,
+                            replica ->
+                                    replica.close().thenApply(closed -> replica).join()))
+                    .forEach(replicas::remove);
             server.close();
             hosted.forEach(division -> machine(division).logClosed());
             return open.stream().map(GroupLifecycle::groupId).collect(Collectors.toSet());

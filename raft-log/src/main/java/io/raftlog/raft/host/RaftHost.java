@@ -2,6 +2,7 @@ package io.raftlog.raft.host;
 
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
@@ -21,8 +22,8 @@ import io.raftlog.raft.ReplicatedStateMachine;
 import io.raftlog.raft.checkpoint.Checkpointer;
 import io.raftlog.raft.election.ElectionTrigger;
 import io.raftlog.raft.election.LeaderlessGroupMonitor;
-import io.raftlog.raft.journal.Vote;
 import io.raftlog.raft.machine.RatisStateMachine;
+import io.raftlog.raft.owner.OwnedReplicas;
 import io.raftlog.raft.ratis.ProposalRouter;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerRpcType;
@@ -32,7 +33,6 @@ import io.raftlog.raft.watchdog.Watchdog;
 import io.raftlog.raft.workaround.BoundedClose;
 import io.raftlog.raft.workaround.ExpectedCloses;
 import io.raftlog.raft.workaround.NewReplicaVotes;
-import io.raftlog.raft.workaround.PausedGroups;
 import io.raftlog.raft.workaround.RatisFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -52,7 +52,6 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 
@@ -76,6 +75,7 @@ public final class RaftHost implements AutoCloseable {
      *     of it, the follower starts an election, and a leader without contact with a quorum steps down
      * @param clusterLevel the current level, see {@link RaftGroupHandle#clusterLevel}
      * @param nodes the nodes that the Raft port serves
+     * @param loops the number of {@linkplain EventLoops data loops}
      */
     public record Config(
             int nodeId,
@@ -88,10 +88,12 @@ public final class RaftHost implements AutoCloseable {
             FailStop failStop,
             RaftLogPolicy raftLog,
             IntSupplier clusterLevel,
-            ClusterNodes nodes) {}
+            ClusterNodes nodes,
+            int loops) {}
 
     private final Config config;
     private final GatedGroups gate;
+    private final EventLoops loops;
     private final StateMachines machines;
     private final Checkpointer checkpointer;
     private final RaftServer server;
@@ -103,19 +105,20 @@ public final class RaftHost implements AutoCloseable {
     private final RaftPeers peers;
     private final ProposalRouter proposals = new ProposalRouter(this::raftServer);
     private final GroupActivity activity = new GroupActivity(System::nanoTime);
-    private final PausedGroups paused = new PausedGroups();
+    private final OwnedReplicas replicas = new OwnedReplicas();
     private final NewReplicaVotes newReplicas = new NewReplicaVotes();
     private final ExpectedCloses closes = new ExpectedCloses();
     private final BoundedClose bounded = new BoundedClose(CLOSE_TIMEOUT);
     private final GroupLifecycle lifecycle;
 
-    private RaftHost(Config config, GatedGroups gate) throws IOException {
+    private RaftHost(Config config, GatedGroups gate, EventLoops loops) throws IOException {
         this.config = config;
+        this.loops = loops;
         RaftProperties properties = RaftSettings.of(config);
         EntrySizes.check(properties);
         this.gate = gate;
         this.checkpointer = new Checkpointer(config.raftLog());
-        this.machines = new StateMachines(config, properties, gate, closes, checkpointer, activity);
+        this.machines = new StateMachines(config, properties, gate, closes, checkpointer, activity, loops);
         this.server = RaftServer.newBuilder()
                 .setServerId(PeerIds.of(config.nodeId()))
                 .setProperties(properties)
@@ -127,9 +130,9 @@ public final class RaftHost implements AutoCloseable {
                                 PEER_TIMEOUT,
                                 config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT),
                                 proposals::handle,
-                                this::confirmsVote,
+                                loops,
                                 activity,
-                                paused,
+                                replicas,
                                 newReplicas,
                                 this::hasFiles,
                                 config.nodes())
@@ -138,19 +141,19 @@ public final class RaftHost implements AutoCloseable {
                 .setOption(StartupOption.RECOVER)
                 .setStateMachineRegistry(machines::of)
                 .build();
-        this.elections = new ElectionTrigger(server);
+        this.elections = new ElectionTrigger(server, replicas);
         this.leaderlessGroups = new LeaderlessGroupMonitor(
                 elections,
                 activity,
                 config.electionTimeout(),
                 config.electionTimeout().dividedBy(HEARTBEATS_PER_TIMEOUT));
-        this.watchdog =
-                new Watchdog(new GroupProgressReader(server, activity, closes::expects)::read, config.failStop());
-        var requests = new AdminRequests(server);
+        this.watchdog = new Watchdog(
+                new GroupProgressReader(server, replicas, activity, closes::expects)::read, config.failStop());
+        var requests = new AdminRequests(server, replicas);
         this.transfers = new LeadershipTransfers(requests);
         this.peers = new RaftPeers((PeerTransport) server.getServerRpc());
         this.membership = new RatisMembership(server, requests, transfers);
-        this.lifecycle = new GroupLifecycle(server, requests, gate, paused, newReplicas, closes, bounded);
+        this.lifecycle = new GroupLifecycle(server, requests, gate, replicas, newReplicas, closes, bounded);
     }
 
     /**
@@ -161,10 +164,12 @@ public final class RaftHost implements AutoCloseable {
      */
     public static RaftHost start(Config config, Function<UUID, ReplicatedStateMachine> machines) throws IOException {
         var gate = GatedGroups.open(config, machines);
+        var loops = new EventLoops(config.loops());
         RaftHost host;
         try {
-            host = new RaftHost(config, gate);
+            host = new RaftHost(config, gate, loops);
         } catch (IOException | RuntimeException e) {
+            loops.release();
             gate.close();
             throw e;
         }
@@ -192,6 +197,11 @@ public final class RaftHost implements AutoCloseable {
 
     public RaftServer raftServer() {
         return server;
+    }
+
+    /** The loops that run the replicas. A port that serves clients on them saves each request the switches between threads. */
+    public EventLoops loops() {
+        return loops;
     }
 
     public GroupActivity activity() {
@@ -226,12 +236,6 @@ public final class RaftHost implements AutoCloseable {
     private boolean hasFiles(UUID groupId) {
         return Files.exists(config.directory().resolve(groupId.toString()))
                 || quarantined().containsKey(groupId);
-    }
-
-    private boolean confirmsVote(RaftGroupId groupId, long term, RaftPeerId votedFor) throws IOException {
-        return ((RatisStateMachine) server.getDivision(groupId).getStateMachine())
-                .vote()
-                .equals(new Vote(term, votedFor.toString()));
     }
 
     /**
@@ -460,6 +464,8 @@ public final class RaftHost implements AutoCloseable {
         } finally {
             try (machines) {
                 gate.close();
+            } finally {
+                loops.release();
             }
         }
     }

@@ -55,11 +55,12 @@ final class RaftSettings {
         // that is still far behind.
         RaftServerConfigKeys.setStagingCatchupGap(properties, STAGING_CATCHUP_GAP);
         RaftServerConfigKeys.Rpc.setSlownessTimeout(properties, seconds(30));
-        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, seconds(3));
-        // By default Ratis closes the server after a JVM pause of a minute, which would halt a node that was only
-        // starved or suspended. Continuing after a pause is safe, because reads use no leader lease.
-        properties.setTimeDuration(
-                RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, TimeDuration.valueOf(10_000, TimeUnit.DAYS));
+
+        // After a pause of the JVM, a thread of Ratis would depose all leaders or close the server. Continuing is
+        // safe, because reads use no leader lease.
+        TimeDuration never = TimeDuration.valueOf(10_000, TimeUnit.DAYS);
+        RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, never);
+        properties.setTimeDuration(RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, never);
         // Do not chain appends on a follower, or each would wait for the fsync of the previous one. Ratis would
         // also take a new leader's entry for a duplicate of the pending one at its index, and acknowledge it unwritten.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);

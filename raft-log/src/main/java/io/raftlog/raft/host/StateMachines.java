@@ -1,6 +1,7 @@
 package io.raftlog.raft.host;
 
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.LogBackedStateMachine;
 import io.raftlog.raft.ReplicatedStateMachine;
@@ -46,7 +47,8 @@ final class StateMachines implements AutoCloseable {
             GatedGroups gate,
             ExpectedCloses closes,
             Checkpointer checkpointer,
-            GroupActivity activity) {
+            GroupActivity activity,
+            EventLoops loops) {
         this.config = config;
         this.properties = properties;
         this.gate = gate;
@@ -54,7 +56,7 @@ final class StateMachines implements AutoCloseable {
         this.checkpointer = checkpointer;
         this.activity = activity;
         this.journals = new Journals(
-                config.disk(), StartGate.journalsIn(config.directory()), config.raftLog(), config.failStop());
+                config.disk(), StartGate.journalsIn(config.directory()), config.raftLog(), config.failStop(), loops);
     }
 
     /** Called by Ratis when it opens a group, which must have passed the start gate. */

@@ -94,6 +94,9 @@ public final class Journal implements AutoCloseable {
     private final ArrayDeque<Append> queue = new ArrayDeque<>();
 
     @GuardedBy("this")
+    private long queuedBytes;
+
+    @GuardedBy("this")
     private boolean writing;
 
     /** The index of the active file. Used only by the writer, as is {@link #release}. */
@@ -120,8 +123,19 @@ public final class Journal implements AutoCloseable {
             return false;
         }
         queue.add(append);
+        queuedBytes += bytesOf(append);
         scheduleWriter();
         return true;
+    }
+
+    /** About the size of the next batch. */
+    public synchronized long queuedBytes() {
+        return queuedBytes;
+    }
+
+    private static long bytesOf(Append append) {
+        return append.entry().getSerializedSize()
+                + (long) Math.min(append.data().size(), MAX_DATA_BYTES);
     }
 
     @GuardedBy("this")
@@ -155,7 +169,8 @@ public final class Journal implements AutoCloseable {
         for (long bytes = 0; bytes < MAX_BATCH_BYTES && !queue.isEmpty(); ) {
             Append next = queue.remove();
             batch.add(next);
-            bytes += next.entry().getSerializedSize() + Math.min(next.data().size(), MAX_DATA_BYTES);
+            bytes += bytesOf(next);
+            queuedBytes -= bytesOf(next);
         }
         return batch;
     }
@@ -268,6 +283,7 @@ public final class Journal implements AutoCloseable {
         synchronized (this) {
             queued = List.copyOf(queue);
             queue.clear();
+            queuedBytes = 0;
         }
         queued.forEach(append -> append.log().fail(reason));
     }

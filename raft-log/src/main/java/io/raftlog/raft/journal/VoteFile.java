@@ -132,15 +132,15 @@ public final class VoteFile {
         return new VoteFile(disk, path, vote);
     }
 
-    /** The durable vote. A vote may be sent only if it equals this one. */
+    /** The durable vote. */
     public synchronized Vote vote() {
         return vote;
     }
 
     /**
-     * Makes a vote durable, unless it would go back to an earlier term or change the vote of its term. Ratis attempts
-     * both, because an election does not hold its replica's lock.
+     * Makes a vote durable.
      *
+     * @throws IllegalStateException if it would go back to an earlier term, or change the vote of its term
      * @throws IOException if a write fails. The node must then halt
      */
     public synchronized void save(Vote next) throws IOException {
@@ -150,6 +150,8 @@ public final class VoteFile {
                 writeCopy(file, 1, next);
             }
             vote = next;
+        } else if (!next.equals(vote)) {
+            throw new IllegalStateException(path + " has " + vote + ", which " + next + " must not replace");
         }
     }
 

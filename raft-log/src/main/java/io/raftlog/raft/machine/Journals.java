@@ -1,6 +1,7 @@
 package io.raftlog.raft.machine;
 
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.log.disk.Disk;
 import io.raftlog.raft.FailStop;
 import io.raftlog.raft.RaftLogPolicy;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * The two journals of a node, and their threads. All partitions share one. The metadata group has its own, so that its
  * commits never wait behind records, and so that a node whose other journal is damaged can still report that.
  *
+ * <p>An event loop writes and forces a small batch of the partitions' journal itself, while the disk is fast.
+ *
  * <p>Thread-safe.
  */
 public final class Journals implements AutoCloseable {
@@ -46,7 +49,16 @@ public final class Journals implements AutoCloseable {
 
     private static final int SAVE_THREADS = 4;
 
+    /** A larger batch is written by the journal's thread. */
+    private static final long MAX_BYTES_ON_LOOP = 256 << 10;
+
+    /** The disk counts as slow once this many forces in a row have taken longer than {@link #FAST_FORCE_NANOS}. One alone may have waited for a CPU. */
+    private static final int SLOW_FORCES = 16;
+
+    private static final long FAST_FORCE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
     private final Disk disk;
+    private final EventLoops loops;
     private final ExecutorService partitionsWriter = Executors.newSingleThreadExecutor(DaemonThreads.named("journal"));
     private final ExecutorService metadataWriter =
             Executors.newSingleThreadExecutor(DaemonThreads.named("journal-metadata"));
@@ -61,19 +73,23 @@ public final class Journals implements AutoCloseable {
             Executors.newFixedThreadPool(SAVE_THREADS, DaemonThreads.named("journal-saves"));
     private final Journal partitions;
     private final Journal metadata;
+    /** The forces since the last fast one, up to {@link #SLOW_FORCES}. Written by one writer at a time. */
+    private volatile int slowForces = SLOW_FORCES;
+
     private volatile LongConsumer onForce = nanos -> {};
 
     /** @param directory an existing, empty directory for the journals' files */
-    public Journals(Disk disk, Path directory, RaftLogPolicy policy, FailStop failStop) {
+    public Journals(Disk disk, Path directory, RaftLogPolicy policy, FailStop failStop, EventLoops loops) {
         this.disk = disk;
+        this.loops = loops;
         // On demand, a thread could be needed while a hundred groups elect their leaders, when starting one is slow.
         forces.prestartAllCoreThreads();
         long maxBytes = Math.max(policy.checkpointBytes(), directory.toFile().getTotalSpace() / MAX_DISK_FRACTION);
         this.partitions = new Journal(
-                disk.timingForces(nanos -> onForce.accept(nanos)),
+                disk.timingForces(this::forced),
                 directory.resolve("partitions"),
                 Math.min(maxBytes, PARTITIONS_FILE_FACTOR * policy.checkpointBytes()),
-                new Journal.Threads(partitionsWriter, forces, saves),
+                new Journal.Threads(this::writeBatch, forces, saves),
                 failStop);
         this.metadata = new Journal(
                 disk,
@@ -83,6 +99,23 @@ public final class Journals implements AutoCloseable {
                 failStop);
     }
 
+    private void forced(long nanos) {
+        slowForces = nanos <= FAST_FORCE_NANOS ? 0 : Math.min(SLOW_FORCES, slowForces + 1);
+        onForce.accept(nanos);
+    }
+
+    private void writeBatch(Runnable batch) {
+        if (isShort()) {
+            loops.afterIteration(batch, this::isShort, partitionsWriter);
+        } else {
+            partitionsWriter.execute(batch);
+        }
+    }
+
+    private boolean isShort() {
+        return slowForces < SLOW_FORCES && partitions.queuedBytes() <= MAX_BYTES_ON_LOOP;
+    }
+
     /** @param observer receives the duration of each force of the partitions' journal, in nanoseconds */
     public void onForce(LongConsumer observer) {
         onForce = observer;
@@ -90,13 +123,15 @@ public final class Journals implements AutoCloseable {
 
     /** See {@link RatisStateMachine.LogOpener}. */
     public ReplicaLog open(RatisStateMachine machine, RaftStorage storage) throws IOException {
-        Journal journal = machine instanceof RatisLogBackedStateMachine ? partitions : metadata;
+        boolean isPartition = machine instanceof RatisLogBackedStateMachine;
+        Journal journal = isPartition ? partitions : metadata;
         Path directory = storage.getStorageDir().getRoot().toPath();
         ReplicaLog log = ReplicaLog.open(disk, directory, journal, machine);
         RaftServer.Division division = machine.group().division();
         RatisFiles.detach(division, directory);
         LogOwner.replaceLog(
                 division,
+                machine.group()::execute,
                 owner -> new JournaledRaftLog(
                         division.getMemberId(),
                         division.getRaftServer().getProperties(),
@@ -104,7 +139,7 @@ public final class Journals implements AutoCloseable {
                         log,
                         machine,
                         owner));
-        machine.group().installWorkarounds();
+        machine.group().assignTo(isPartition ? loops.nextForReplica() : loops.metadata(), machine);
         return log;
     }
 

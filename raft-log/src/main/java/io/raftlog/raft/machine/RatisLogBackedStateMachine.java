@@ -60,12 +60,12 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
     private final Executor reads;
     private final UnreplicatedData recent;
 
-    /** The leader's first uncommitted entry that found no space, and when it first did. A group's appends do not overlap. */
-    private volatile long refusedIndex = -1;
+    /** The leader's first uncommitted entry that found no space, and when it first did. Confined to the replica's strand, as are the next three fields. */
+    private long refusedIndex = -1;
 
-    private volatile long refusedNanos;
+    private long refusedNanos;
 
-    /** The size of the proposals that were not admitted in {@link #leakedTerm}. Ratis holds the replica's lock for both. */
+    /** The size of the proposals that were not admitted in {@link #leakedTerm}.  */
     private long leakedBytes;
 
     private long leakedTerm;
@@ -88,8 +88,8 @@ public final class RatisLogBackedStateMachine extends RatisStateMachine {
 
     @Override
     public TransactionContext preAppendTransaction(TransactionContext transaction) throws StateMachineException {
-        super.preAppendTransaction(transaction);
-        // The caller holds the locks of the log and the server, so the term cannot change before the entry is appended.
+
+        // The entry is appended in this step, so the term cannot change before that.
         long term = group().info().getCurrentTerm();
         var command = Bytes.buffer(
                 Objects.requireNonNull(transaction.getStateMachineLogEntry()).getLogData());

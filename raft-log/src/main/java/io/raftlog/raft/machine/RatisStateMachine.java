@@ -15,6 +15,7 @@ import io.raftlog.raft.journal.JournaledRaftLog;
 import io.raftlog.raft.journal.ReplicaLog;
 import io.raftlog.raft.journal.Vote;
 import io.raftlog.raft.journal.VoteFile;
+import io.raftlog.raft.owner.OwnedReplica;
 import io.raftlog.raft.ratis.Bytes;
 import io.raftlog.raft.ratis.Proposal;
 import io.raftlog.raft.ratis.ProposalRouter;
@@ -23,7 +24,6 @@ import io.raftlog.raft.transport.AppendValidator;
 import io.raftlog.raft.transport.InvalidMessageException;
 import io.raftlog.raft.transport.LogMatching;
 import io.raftlog.raft.transport.PeerIds;
-import io.raftlog.raft.workaround.ClosingLeader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -48,7 +48,6 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.protocol.exceptions.StateMachineException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -69,7 +68,7 @@ import org.slf4j.LoggerFactory;
  * ignore.
  */
 public class RatisStateMachine extends BaseStateMachine
-        implements AppendValidator, EntryData, JournaledRaftLog.Replica {
+        implements AppendValidator, EntryData, JournaledRaftLog.Replica, OwnedReplica.Machine {
     private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachine.class);
 
     private static final int MAX_REASON_LENGTH = 500;
@@ -100,12 +99,9 @@ public class RatisStateMachine extends BaseStateMachine
     /** Null until the group is initialized, as is {@link #log}. */
     private volatile @Nullable VoteFile votes;
 
-    private volatile boolean savingVote;
-    /** The last term in which this replica was elected; -1 if it never was. */
-    private volatile long electedTerm = -1;
     /**
-     * Set by {@link #notifyLeaderReady} and cleared by the following {@link #notifyTermIndexUpdated}. Used only by the
-     * apply thread.
+     * Set by {@link #notifyLeaderReady} and cleared by the following {@link #notifyTermIndexUpdated}. Confined to the
+     * replica's strand.
      */
     private boolean leaderEntryApplied;
 
@@ -158,6 +154,7 @@ public class RatisStateMachine extends BaseStateMachine
     /** Releases what {@link #open} has acquired. Nothing was appended or applied, so nothing is saved. */
     private void abandon() {
         closed = true;
+        Optional.ofNullable(group).ifPresent(RatisGroup::closed);
         checkpointer.remove(check);
         checkpoints = null;
         discardLog();
@@ -258,23 +255,29 @@ public class RatisStateMachine extends BaseStateMachine
 
     @Override
     public final void saveVote(Vote vote) {
-        savingVote = true;
-        try {
-            orHaltUnlessClosing("making a vote durable", () -> {
-                Objects.requireNonNull(votes).save(vote);
-                mark.voted(Objects.requireNonNull(log).id(), vote());
-            });
-        } finally {
-            savingVote = false;
-        }
+        orHaltUnlessClosing("making a vote durable", () -> {
+            Objects.requireNonNull(votes).save(vote);
+            mark.voted(Objects.requireNonNull(log).id(), vote);
+        });
     }
 
     @Override
-    public final boolean isSavingVote() {
-        return savingVote;
+    public final boolean mayBlockToApply(LogEntryProto entry) {
+        return entry.hasConfigurationEntry()
+                || machine.mayBlockToApply(
+                        Bytes.buffer(entry.getStateMachineLogEntry().getLogData()));
     }
 
-    /** Called by the apply thread for a configuration entry. Each leader begins its term with such an entry. */
+    @Override
+    public final void stepFailed(Throwable cause) {
+        if (isClosing()) {
+            LOG.debug("a step of group {} has failed during its close", groupUuid(), cause);
+        } else {
+            failStop.halt(groupUuid(), "a step of the replica failed", cause);
+        }
+    }
+
+    /** Called when a configuration entry is applied. Each leader begins its term with such an entry. */
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
         LogEntryProto entry = LogEntryProto.newBuilder()
@@ -299,8 +302,8 @@ public class RatisStateMachine extends BaseStateMachine
     }
 
     /**
-     * Runs a step of applying an entry, and halts the process if it throws. That holds while the group is closing too:
-     * Ratis 3.3.1 would spin on the apply thread, for which the close waits (RATIS-2731).
+     * Runs a step of applying an entry, and halts the process if it throws. That holds while the group is closing too,
+     * because the close takes a checkpoint of the state.
      */
     final void orHalt(String operation, Callback callback) {
         runOrHalt(operation, callback, () -> closed);
@@ -354,8 +357,7 @@ public class RatisStateMachine extends BaseStateMachine
     }
 
     /**
-     * Ratis calls this only on a leader that has applied the entries of all earlier terms. Ratis holds none of its
-     * locks during the call.
+     * Ratis calls this only on a leader that has applied the entries of all earlier terms.
      */
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
@@ -392,17 +394,6 @@ public class RatisStateMachine extends BaseStateMachine
     }
 
     @Override
-    public TransactionContext preAppendTransaction(TransactionContext transaction) throws StateMachineException {
-        // A delayed election thread of Ratis may raise the term while this replica leads. The replica was not elected
-        // in that term, so it must step down.
-        long term = group().info().getCurrentTerm();
-        if (term != electedTerm) {
-            throw new StateMachineException("elected in term " + electedTerm + ", but this is " + term, null, true);
-        }
-        return transaction;
-    }
-
-    @Override
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         LogEntryProto entry = transaction.getLogEntry();
         ByteString command = entry.getStateMachineLogEntry().getLogData();
@@ -431,7 +422,7 @@ public class RatisStateMachine extends BaseStateMachine
         }
     }
 
-    /** Called by the apply thread after each entry with a command. */
+    /** Called after each entry with a command was applied. */
     void applied(long index) {}
 
     /** Called soon after {@link #wakeCheck}, on a thread that all groups share. Returns whether cached data remains. */
@@ -475,7 +466,7 @@ public class RatisStateMachine extends BaseStateMachine
         mark.directoryReplaced(new EntryPosition(end.getTerm(), end.getIndex()));
     }
 
-    /** Called by the apply thread after a seed was installed, before it resumes applying entries. */
+    /** Called after a seed was installed, before the next entry is applied. */
     @Override
     public void reinitialize() {
         setLastAppliedTermIndex(Objects.requireNonNull(checkpoints).last());
@@ -506,17 +497,8 @@ public class RatisStateMachine extends BaseStateMachine
         }
     }
 
-    /**
-     * Tells the state machine that this replica leads, and revokes that if leadership is already lost. Ratis calls
-     * {@link #notifyNotLeader} on another thread, possibly before this method runs. The loss is never missed, because
-     * Ratis changes the role before that call: either the check here sees the new role, or {@code notifyNotLeader} is
-     * still to come.
-     */
     private void beginLeadership(long term) {
         machine.leaderReady(term);
-        if (!group().info().isLeader() || electedTerm > term) {
-            machine.leaderLost();
-        }
         activity.leadershipChanged(group().id());
     }
 
@@ -524,7 +506,6 @@ public class RatisStateMachine extends BaseStateMachine
     public void notifyNotLeader(Collection<TransactionContext> pendingEntries) throws IOException {
         orHaltUnlessClosing("end of leadership", machine::leaderLost);
         activity.leadershipChanged(group().id());
-        ClosingLeader.awaitCurrentEvent(group().division());
     }
 
     @Override
@@ -535,20 +516,7 @@ public class RatisStateMachine extends BaseStateMachine
         } else {
             activity.electionWon(group().id(), group().info().getCurrentTerm());
             activity.leaderElected(group().id(), PeerIds.nodeId(newLeader));
-            orHaltUnlessClosing("election", this::requireElected);
-            // This check comes last because it may throw and abort the leader's start. The step above is needed even
-            // then: Ratis appends the term's first entry even when it stops a leader.
-            ClosingLeader.requireOpen(group().info());
         }
-    }
-
-    /** Verifies that a majority voted for this replica in the current term. Called under Ratis' lock on the replica. */
-    private void requireElected() {
-        long term = group().info().getCurrentTerm();
-        if (!group().isElected(term)) {
-            throw new IllegalStateException("no majority has voted for this replica in term " + term);
-        }
-        electedTerm = term;
     }
 
     @Override
@@ -577,6 +545,7 @@ public class RatisStateMachine extends BaseStateMachine
             orHaltUnlessClosing("last checkpoint", open::close);
         }
         closed = true;
+        group().closed();
         machine.leaderLost();
         Optional.ofNullable(groupUuid()).ifPresent(activity::closed);
     }
@@ -614,7 +583,7 @@ public class RatisStateMachine extends BaseStateMachine
 
     @Override
     public final void logFailed(Exception cause) {
-        // A close can overtake the installation of a seed. The start gate then completes it, as after a crash.
+        // The start gate completes the installation of a seed, as after a crash.
         if (isClosing()) {
             LOG.info("group {} is closing, and its Raft log was not written: {}", groupUuid(), cause.toString());
         } else {

@@ -7,6 +7,7 @@ import io.raftlog.common.Futures;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.owner.OwnedReplica;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerTransport;
 import java.io.IOException;
@@ -20,10 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +44,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * deadline.
  *
  * <p>A proposal waits in two {@linkplain ProposalQueue queues}. The sender's queue provides back-pressure. The leader's
- * queue bounds the total load from all senders, and keeps them from contending for Ratis' lock. An attempt has no
+ * queue bounds the total load from all senders. An attempt has no
  * timeout of its own, because resending the proposal would only add to the load of a slow leader. It ends when the
  * leader responds or its connection breaks.
  *
@@ -83,16 +81,13 @@ public final class ProposalRouter {
     /** The sender id that marks a proposal as made on this node. */
     private static final int LOCAL = 0;
 
-    private final ExecutorService outgoingThread =
-            Executors.newSingleThreadExecutor(DaemonThreads.named("raft-proposals-out"));
-    private final ExecutorService incomingThread =
-            Executors.newSingleThreadExecutor(DaemonThreads.named("raft-proposals-in"));
-    private final ScheduledThreadPoolExecutor timeouts =
-            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raft-proposal-timeouts"));
-    private final ProposalQueue<ByteBuffer> outgoing =
-            new ProposalQueue<>(SENDER_LIMITS, outgoingThread, timeouts::schedule);
+    /** Starts the proposals, retries them and ends them at their timeouts. None of that blocks. */
+    private final ScheduledThreadPoolExecutor thread =
+            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raft-proposals"));
+
+    private final ProposalQueue<ByteBuffer> outgoing = new ProposalQueue<>(SENDER_LIMITS, thread, thread::schedule);
     private final ProposalQueue<ProposalResponse> incoming =
-            new ProposalQueue<>(LEADER_LIMITS, incomingThread, timeouts::schedule);
+            new ProposalQueue<>(LEADER_LIMITS, thread, thread::schedule);
     /** Numbers this node's proposals. It starts at random, so that a restarted node does not repeat a number. */
     private final AtomicLong numbers =
             new AtomicLong(ThreadLocalRandom.current().nextLong());
@@ -101,16 +96,13 @@ public final class ProposalRouter {
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
     private final Map<UUID, Integer> lastLeaders = new ConcurrentHashMap<>();
-    /** Runs retries on a separate thread, because connecting to the next member may block. */
-    private final ScheduledExecutorService retries;
 
     private volatile boolean closed;
 
     /** @param server supplies this node's Raft server; it must be available before the first proposal */
     public ProposalRouter(Supplier<RaftServer> server) {
         this.server = server;
-        timeouts.setRemoveOnCancelPolicy(true);
-        this.retries = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-proposals"));
+        thread.setRemoveOnCancelPolicy(true);
     }
 
     /**
@@ -165,11 +157,8 @@ public final class ProposalRouter {
         closed = true;
         outgoing.close();
         incoming.close();
-        retries.shutdownNow();
-        timeouts.shutdownNow();
-        // Do not interrupt these threads. They may be running Ratis code, which is not safe to interrupt.
-        outgoingThread.shutdown();
-        incomingThread.shutdown();
+
+        thread.shutdownNow();
     }
 
     private CompletableFuture<ProposalResponse> enqueue(
@@ -184,7 +173,8 @@ public final class ProposalRouter {
     private CompletableFuture<ProposalResponse> proposeHere(int nodeId, UUID groupId, ByteBuffer command) {
         var proposed = new Proposed(nodeId, Bytes.share(command));
         try {
-            RaftServer.Division group = server.get().getDivision(RaftGroupId.valueOf(groupId));
+            OwnedReplica group =
+                    ((PeerTransport) server.get().getServerRpc()).replicas().get(RaftGroupId.valueOf(groupId));
             return RatisGroup.submit(
                             group, clientId, callIds.incrementAndGet(), proposed, RaftClientRequest.writeRequestType())
                     .thenApply(reply -> responseOf(reply, proposed));
@@ -350,7 +340,7 @@ public final class ProposalRouter {
 
         private void schedule(RaftMember next, long delayMs) {
             try {
-                retries.schedule(() -> send(next), delayMs, TimeUnit.MILLISECONDS);
+                thread.schedule(() -> send(next), delayMs, TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException e) {
                 result.completeExceptionally(new IOException("the Raft host is closed", e));
             }

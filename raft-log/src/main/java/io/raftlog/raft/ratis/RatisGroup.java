@@ -3,24 +3,24 @@ package io.raftlog.raft.ratis;
 import io.raftlog.raft.ProposalRejectedException;
 import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.RaftGroupStatus;
+import io.raftlog.raft.owner.OwnedReplica;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.transport.PeerTransport;
-import io.raftlog.raft.workaround.ApplySignal;
-import io.raftlog.raft.workaround.SharedThreads;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -51,6 +51,9 @@ public final class RatisGroup implements RaftGroupHandle {
     /** Ratis' object for this node's replica of the group; null until Ratis has created the group. */
     private volatile RaftServer.@Nullable Division division;
 
+    /** Null until the replica has its Raft log. */
+    private volatile @Nullable OwnedReplica owned;
+
     public RatisGroup(RaftServer server, RaftGroupId groupId, IntSupplier clusterLevel, Runnable requestPurge) {
         this.server = server;
         this.groupId = groupId;
@@ -71,13 +74,27 @@ public final class RatisGroup implements RaftGroupHandle {
         return known;
     }
 
-    /** Installs the workarounds that last as long as the replica. Call this once, right after its log was replaced. */
-    public void installWorkarounds() throws IOException {
-        RaftServer.Division replica = division();
-        ApplySignal.replaceIn(replica);
-        SharedThreads.replaceIn(
-                replica,
-                task -> transport().repliesTo(replica.getInfo().getLeaderId()).execute(task));
+    /** Gives the replica to an event loop. Call this once, right after its Raft log was replaced. */
+    public void assignTo(ScheduledExecutorService loop, OwnedReplica.Machine machine) throws IOException {
+        owned = transport().replicas().add(division(), loop, machine);
+    }
+
+    /** Makes the replica unreachable for calls from other nodes. */
+    public void closed() {
+        Optional.ofNullable(owned).ifPresent(transport().replicas()::remove);
+    }
+
+    private OwnedReplica owned() {
+        OwnedReplica replica = owned;
+        if (replica == null) {
+            throw new IllegalStateException("group " + groupId + " is not open");
+        }
+        return replica;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        owned().execute(task);
     }
 
     /** Whether the group is open and not closing yet. */
@@ -151,15 +168,7 @@ public final class RatisGroup implements RaftGroupHandle {
 
     @Override
     public void announceCommit(long index) {
-        transport().announceCommit(groupId, index);
-    }
-
-    /**
-     * Whether a majority voted for this replica in the given term, according to the vote replies that this node
-     * received.
-     */
-    public boolean isElected(long term) {
-        return transport().isElected(openDivision(), term);
+        execute(() -> transport().announceCommit(groupId, index));
     }
 
     private PeerTransport transport() {
@@ -168,25 +177,24 @@ public final class RatisGroup implements RaftGroupHandle {
 
     private CompletableFuture<Void> confirmLeadership() {
         try {
-            return transport().confirmLeadership(division());
-        } catch (IOException e) {
+            return owned().call(() -> transport().confirmLeadership(division()));
+        } catch (IllegalStateException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
     private CompletableFuture<RaftClientReply> submit(Message message, RaftClientRequest.Type type) {
         try {
-            return submit(division(), clientId, callIds.incrementAndGet(), message, type)
+            return submit(owned(), clientId, callIds.incrementAndGet(), message, type)
                     .thenApply(RatisGroup::requireSuccess);
-        } catch (IOException | RuntimeException e) {
+        } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
-    /** Submits directly to the division: going through the server would cost two more thread switches per request. */
     static CompletableFuture<RaftClientReply> submit(
-            RaftServer.Division division, ClientId client, long callId, Message message, RaftClientRequest.Type type)
-            throws IOException {
+            OwnedReplica replica, ClientId client, long callId, Message message, RaftClientRequest.Type type) {
+        RaftServer.Division division = replica.division();
         var request = RaftClientRequest.newBuilder()
                 .setClientId(client)
                 .setServerId(division.getId())
@@ -195,7 +203,7 @@ public final class RatisGroup implements RaftGroupHandle {
                 .setMessage(message)
                 .setType(type)
                 .build();
-        return ((RaftClientAsynchronousProtocol) division).submitClientRequestAsync(request);
+        return replica.submit(request);
     }
 
     /**
@@ -216,14 +224,14 @@ public final class RatisGroup implements RaftGroupHandle {
     @Override
     public CompletableFuture<?> stepDown() {
         try {
-            return server.transferLeadershipAsync(new TransferLeadershipRequest(
+            return owned().submit(new TransferLeadershipRequest(
                     clientId,
                     server.getId(),
                     groupId,
                     callIds.incrementAndGet(),
                     /* newLeader= */ null,
                     STEP_DOWN_TIMEOUT_MS));
-        } catch (IOException | RuntimeException e) {
+        } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
     }

@@ -12,7 +12,4 @@ public interface AppendValidator {
      * @throws InvalidMessageException if the replica could not write or apply an entry
      */
     void validate(AppendEntriesRequestProto request) throws IOException;
-
-    /** Whether the replica is forcing a new term or vote. Ratis holds its lock meanwhile, so an append would wait for the disk. */
-    boolean isSavingVote();
 }

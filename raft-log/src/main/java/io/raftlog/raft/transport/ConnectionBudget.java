@@ -4,11 +4,10 @@ import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool.Slot;
-import java.io.IOException;
-import java.io.InterruptedIOException;
+import io.raftlog.raft.transport.FrameDecoder.Grant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -18,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * frames are admitted even if the memory pool is exhausted. For any other frame the reader waits only briefly for
  * memory, and then skips the frame.
  *
- * <p>Confined to the connection's reader thread, except for {@link #markActive} and {@link #isUsed}.
+ * <p>Confined to the connection's event loop, except for {@link #markUsed}, {@link #markActive} and {@link #isUsed}.
  */
-final class ConnectionBudget implements Frame.Memory {
+final class ConnectionBudget implements FrameDecoder.Memory {
     /** The longest wait for the memory of one frame. */
     private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -40,38 +39,53 @@ final class ConnectionBudget implements Frame.Memory {
 
     private final Slot slot;
     private final MemoryPool memory;
-    private final Runnable close;
+    private final FrameSocket socket;
     private final List<Lease> exempt = new ArrayList<>();
     private @Nullable Lease reading;
     private long allowedWaitNanos = MAX_WAIT_NANOS;
+    /** When the frame that is being read began to wait for memory; empty if it does not wait. */
+    private OptionalLong waitingSinceNanos = OptionalLong.empty();
+
     private volatile boolean used;
     private volatile boolean knownNode;
 
-    /** @param close closes the socket */
-    ConnectionBudget(Slot slot, MemoryPool memory, Runnable close) {
+    ConnectionBudget(Slot slot, MemoryPool memory, FrameSocket socket) {
         this.slot = slot;
         this.memory = memory;
-        this.close = close;
+        this.socket = socket;
     }
 
     @Override
-    public boolean reserve(FrameKind kind, int bytes, int total) throws IOException {
+    public Grant reserve(FrameKind kind, int bytes, int total) {
         if (reading == null) {
             allowedWaitNanos = Math.min(MAX_WAIT_NANOS, allowedWaitNanos + total * WAIT_NANOS_PER_BYTE);
         }
         Lease lease = lease();
         int frameBytes = total + Frame.OVERHEAD_BYTES;
-        if (memory.isScarce() && isExempt(kind, frameBytes)) {
+        if (waitingSinceNanos.isEmpty() && memory.isScarce() && isExempt(kind, frameBytes)) {
             exempt.add(lease);
             lease.resize(frameBytes);
-            return true;
+            return Grant.GRANTED;
         }
-        var granted = new CountDownLatch(1);
-        if (lease.reserve(bytes + Frame.OVERHEAD_BYTES, frameBytes, granted::countDown) || await(granted)) {
-            return true;
+        boolean granted = lease.reserve(bytes + Frame.OVERHEAD_BYTES, frameBytes, socket::resume);
+        if (granted && waitingSinceNanos.isEmpty()) {
+            return Grant.GRANTED;
         }
-        takeLease().release();
-        return false;
+        long now = System.nanoTime();
+        if (waitingSinceNanos.isEmpty()) {
+            waitingSinceNanos = OptionalLong.of(now);
+            socket.resumeAfter(allowedWaitNanos);
+        }
+        long waitedNanos = now - waitingSinceNanos.orElseThrow();
+        if (!granted && waitedNanos < allowedWaitNanos) {
+            return Grant.WAITING;
+        }
+        waitingSinceNanos = OptionalLong.empty();
+        allowedWaitNanos = Math.max(0, allowedWaitNanos - waitedNanos);
+        if (!granted) {
+            takeLease().release();
+        }
+        return granted ? Grant.GRANTED : Grant.REFUSED;
     }
 
     /**
@@ -87,18 +101,6 @@ final class ConnectionBudget implements Frame.Memory {
                 : held <= EXEMPT_BYTES;
     }
 
-    private boolean await(CountDownLatch granted) throws IOException {
-        long start = System.nanoTime();
-        try {
-            return granted.await(allowedWaitNanos, TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while waiting for memory");
-        } finally {
-            allowedWaitNanos = Math.max(0, allowedWaitNanos - (System.nanoTime() - start));
-        }
-    }
-
     @Override
     public void received(int bytes) {
         lease().progress(bytes);
@@ -106,7 +108,7 @@ final class ConnectionBudget implements Frame.Memory {
 
     private Lease lease() {
         if (reading == null) {
-            reading = memory.lease(slot.owner(), close);
+            reading = memory.lease(slot.owner(), socket::close);
         }
         return reading;
     }
@@ -142,10 +144,5 @@ final class ConnectionBudget implements Frame.Memory {
     /** Whether a call or a stream has followed the handshake. */
     boolean isUsed() {
         return used;
-    }
-
-    void release() {
-        takeLease().release();
-        slot.release();
     }
 }

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
  * requests, and gets each committed entry within {@link #MAX_LAG_NANOS}, as with Kafka's {@code replica.lag.time.max.ms}. A new
  * leader presumes it until the first reply, so that an election does not shrink the ISR.
  *
- * <p>Thread-safe. The caller supplies the time.
+ * <p>Not thread-safe. The caller supplies the time.
  */
 final class FollowerLag {
     static final long MAX_LAG_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -30,14 +30,14 @@ final class FollowerLag {
     }
 
     /** Records whether the follower has accepted the last request. */
-    synchronized void onReply(boolean accepted) {
+    void onReply(boolean accepted) {
         opening &= !accepted;
         accepting = accepted || opening;
         timely &= accepting;
     }
 
     /** @param matchIndex -1 if unknown */
-    synchronized boolean isInSync(long matchIndex, long commitIndex, long nowNanos) {
+    boolean isInSync(long matchIndex, long commitIndex, long nowNanos) {
         boolean inTime = nowNanos - sinceNanos < MAX_LAG_NANOS;
         if (matchIndex >= Math.max(0, commitIndex)) {
             behind = false;

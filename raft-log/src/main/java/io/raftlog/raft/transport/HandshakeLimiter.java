@@ -2,7 +2,6 @@ package io.raftlog.raft.transport;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -42,8 +41,8 @@ final class HandshakeLimiter {
     }
 
     /** Blocks until the connection may begin its handshake, or has been closed by another thread. */
-    void await(Socket socket) throws IOException {
-        while (!tryBegin(socket.getInetAddress())) {
+    void await(FrameSocket socket) throws IOException {
+        while (!tryBegin(socket.remoteAddress().getAddress())) {
             if (socket.isClosed()) {
                 throw new IOException("closed while it waited for its turn to begin TLS");
             }

@@ -1,6 +1,5 @@
 package io.raftlog.raft.transport;
 
-import io.raftlog.raft.workaround.Quorum;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

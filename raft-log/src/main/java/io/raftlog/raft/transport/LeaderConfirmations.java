@@ -1,7 +1,7 @@
 package io.raftlog.raft.transport;
 
+import io.raftlog.raft.owner.OwnedReplicas;
 import io.raftlog.raft.transport.CoalescedHeartbeat.Led;
-import io.raftlog.raft.workaround.PausedGroups;
 import java.io.IOException;
 import java.util.BitSet;
 import java.util.function.Predicate;
@@ -17,14 +17,12 @@ import org.apache.ratis.server.RaftServer;
  * <p>Thread-safe.
  */
 final class LeaderConfirmations {
-    private final RaftServer server;
-    private final PausedGroups paused;
+    private final OwnedReplicas replicas;
     private final Predicate<RaftServer.Division> postponeElection;
 
     /** @param postponeElection resets a replica's election timer; returns false if it is no longer a follower */
-    LeaderConfirmations(RaftServer server, PausedGroups paused, Predicate<RaftServer.Division> postponeElection) {
-        this.server = server;
-        this.paused = paused;
+    LeaderConfirmations(OwnedReplicas replicas, Predicate<RaftServer.Division> postponeElection) {
+        this.replicas = replicas;
         this.postponeElection = postponeElection;
     }
 
@@ -37,11 +35,9 @@ final class LeaderConfirmations {
     }
 
     private boolean follows(RaftPeerId leader, Led led) {
-        if (paused.contains(led.group())) {
-            return false;
-        }
+
         try {
-            RaftServer.Division replica = server.getDivision(led.group());
+            RaftServer.Division replica = replicas.get(led.group()).division();
             DivisionInfo info = replica.getInfo();
             return info.getCurrentTerm() == led.term()
                     && leader.equals(info.getLeaderId())

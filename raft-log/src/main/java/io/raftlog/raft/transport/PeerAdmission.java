@@ -136,9 +136,9 @@ final class PeerAdmission {
      * @throws IOException if the connection must be closed
      */
     Handshake accept(FrameSocket socket, IntFunction<Optional<Incarnations.Holder>> holders) throws IOException {
-        socket.setReadTimeout(HANDSHAKE_TIMEOUT);
+        socket.setTimeout(HANDSHAKE_TIMEOUT);
         Frame first = socket.read();
-        socket.setReadTimeout(Duration.ZERO);
+        socket.setTimeout(Duration.ZERO);
         if (first.kind() != FrameKind.IDENTIFY) {
             throw new IOException("the connection began with " + first.kind() + " instead of a handshake");
         }

@@ -1,6 +1,7 @@
 package io.raftlog.raft.transport;
 
-import io.raftlog.common.DaemonThreads;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
 import io.raftlog.raft.RemoteFailureException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -17,11 +18,14 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * A connection for calls to another node. Calls are sent in the order in which a thread makes them. Replies may come in
- * any order and are handled on the connection's own thread.
+ * any order and are handled on the connection's event loop.
  *
  * <p>If the connection breaks, all in-flight calls fail and the connection cannot be reused. Thread-safe.
  */
 final class PeerConnection {
+    /** Beyond this many unsent bytes, calls fail at once. Appends have a lower limit of their own. */
+    private static final long MAX_BACKLOG_BYTES = 2L * Frame.MAX_BYTES;
+
     private final String name;
     private final FrameSocket socket;
     private final AtomicLong calls = new AtomicLong();
@@ -37,11 +41,20 @@ final class PeerConnection {
         this.socket = socket;
     }
 
-    /** Opens a connection with {@link PeerTls#connect} and starts its reader thread. */
-    static PeerConnection to(InetSocketAddress address, String name, PeerTls tls) throws IOException {
-        var connection = new PeerConnection(name, tls.connect(address));
-        DaemonThreads.start("raft-replies-" + name, connection::read);
+    /** Opens a connection with {@link PeerTls#connect}, and begins to read its replies. */
+    static PeerConnection to(InetSocketAddress address, String name, PeerTls tls, EventLoop loop) throws IOException {
+        var connection = new PeerConnection(name, tls.connect(address, loop));
+        connection
+                .socket
+                .listen(connection::read)
+                .whenComplete((never, failure) ->
+                        connection.close(failure instanceof IOException io ? io : new IOException(failure)));
         return connection;
+    }
+
+    /** Unlike {@link #isBroken}, this completes no call. */
+    boolean isOpen() {
+        return !broken.get();
     }
 
     boolean isBroken() {
@@ -74,13 +87,16 @@ final class PeerConnection {
     }
 
     /**
-     * Sends a request. The future fails with an {@link IOException} if the connection breaks or the remote handler
+     * Sends a request, without blocking. The future fails with an {@link IOException} if the connection breaks or the remote handler
      * fails, in which case the outcome is unknown.
      */
     CompletableFuture<ByteString> call(FrameKind kind, Frame.Payload payload) {
         if (payload.size() > PeerTransport.MAX_MESSAGE_BYTES) {
             return CompletableFuture.failedFuture(
                     new IOException("a message of " + payload.size() + " bytes is too large"));
+        }
+        if (socket.backlogBytes() > MAX_BACKLOG_BYTES) {
+            return CompletableFuture.failedFuture(new IOException("the call was not sent: " + name + " does not read"));
         }
         return call(kind, calls.incrementAndGet(), payload);
     }
@@ -92,39 +108,28 @@ final class PeerConnection {
             lastReplyNanos = System.nanoTime();
         }
         inFlight.put(call, reply);
-        socket.writer().write(new Frame(kind, call, payload));
+        socket.send(new Frame(kind, call, payload));
         if (broken.get() && inFlight.remove(call) != null) {
             reply.completeExceptionally(new IOException("the connection to " + name + " broke"));
         }
         return reply;
     }
 
-    /**
-     * Closes the connection if a reply is overdue or a write is stuck, because a network may drop packets without an
-     * error.
-     */
+    /** Closes the connection if a reply is overdue, because a network may drop packets without an error. */
     void closeIfUnresponsive(long nanos) {
-        boolean overdue = !inFlight.isEmpty() && System.nanoTime() - lastReplyNanos > nanos;
-        if (overdue || socket.writer().busyNanos() > nanos) {
+        if (!inFlight.isEmpty() && System.nanoTime() - lastReplyNanos > nanos) {
             close(new IOException(
                     "no response from " + name + " for " + nanos / 1_000_000 + " ms", new TimeoutException()));
         }
     }
 
-    private void read() {
-        try {
-            while (true) {
-                Frame frame = socket.read();
-                lastReplyNanos = System.nanoTime();
-                CompletableFuture<ByteString> reply = inFlight.remove(frame.call());
-                if (reply != null) {
-                    complete(reply, frame);
-                }
+    private void read(FrameDecoder decoder, ByteBuf unread) throws IOException {
+        for (Frame frame; (frame = decoder.next(unread, FrameDecoder.Memory.UNLIMITED)) != null; ) {
+            lastReplyNanos = System.nanoTime();
+            CompletableFuture<ByteString> reply = inFlight.remove(frame.call());
+            if (reply != null) {
+                complete(reply, frame);
             }
-        } catch (IOException e) {
-            close(e);
-        } finally {
-            socket.close();
         }
     }
 

@@ -1,33 +1,33 @@
 package io.raftlog.raft.transport;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
 import io.raftlog.budget.MemoryPool.Lease;
 import io.raftlog.budget.NodeBudgets;
-import io.raftlog.budget.SlotPool;
 import io.raftlog.budget.SlotPool.Slot;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
+import io.raftlog.eventloop.BoundedAcceptor;
+import io.raftlog.eventloop.EventLoops;
+import io.raftlog.model.NodeAddress;
 import java.io.Closeable;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.Semaphore;
 import org.apache.ratis.thirdparty.com.google.common.base.Ascii;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts connections from other nodes and serves their calls. Each connection has a reader thread that invokes {@link
- * Calls}. A reply is written by the thread that completes it.
+ * Accepts connections from other nodes and serves their calls. A new connection has a thread until its handshakes are
+ * complete, and a stream keeps that thread. Calls are read on an event loop.
  *
  * <p>Thread-safe.
  */
@@ -45,7 +45,7 @@ final class PeerListener implements Closeable {
     /** Handles the incoming calls of one connection. */
     @FunctionalInterface
     interface Calls {
-        /** Handles a call on the connection's reader thread, in order of arrival. Must not block. */
+        /** Handles a call on the connection's event loop, in order of arrival. Must not block. */
         CompletableFuture<Frame.Payload> handle(FrameKind kind, ByteString payload) throws IOException;
 
         /**
@@ -56,15 +56,14 @@ final class PeerListener implements Closeable {
             return true;
         }
 
-        /** Serves a stream on the connection's reading thread, and returns when the stream has ended. */
+        /** Serves a stream on a thread of its own, and returns when the stream has ended. */
         default void serveStream(ByteString method, FrameSocket socket) throws IOException {
             throw new IOException("this node serves no streams");
         }
     }
 
-    private static final FrameWriter UNIDENTIFIED = new FrameWriter(OutputStream.nullOutputStream(), failure -> {});
     private static final Logger LOG = LoggerFactory.getLogger(PeerListener.class);
-    private static final int BACKLOG = 128;
+
     /** The limit on all handshakes of a connection. Read timeouts alone would not stop a caller that sends slowly. */
     private static final Duration HANDSHAKES_TIMEOUT = Duration.ofSeconds(15);
 
@@ -74,157 +73,161 @@ final class PeerListener implements Closeable {
      */
     private static final Duration STREAM_TIMEOUT = Duration.ofMinutes(1);
 
-    private static final long ACCEPTOR_JOIN_TIMEOUT_MS = 1_000;
-    private static final long ACCEPT_BACKOFF_NANOS = 100_000_000;
-    /** Reading from a connection pauses while its unwritten replies exceed this size. */
-    private static final long MAX_UNREAD_BYTES = 32 << 10;
-
     /**
      * Limits the text of a failure reply, because the text may quote a large request and is not charged to any memory
      * budget.
      */
     private static final int MAX_REASON_LENGTH = 2_000;
 
-    private static final long BACKPRESSURE_POLL_NANOS = 1_000_000;
-
-    /**
-     * An unanswered call's memory lease is released after this multiple of the RPC timeout. Ratis never answers the
-     * appends that are still queued when their group closes, so their leases would leak and exhaust the pool.
-     */
+    /** An unanswered call's memory lease is released after this multiple of the RPC timeout, so that a stuck handler cannot exhaust the pool. */
     private static final int ABANDONED_AFTER_TIMEOUTS = 10;
 
-    private final ServerSocket listener;
+    /** A connection's unsent replies, and since when they have not shrunk. */
+    private record Backlog(long bytes, long sinceNanos) {}
+
     private final PeerTls tls;
     private final Handshakes handshakes;
     private final NodeBudgets budgets;
-    /** The writer of each connection; {@link #UNIDENTIFIED} until its handshake is complete. */
-    private final Map<Socket, FrameWriter> connections = new ConcurrentHashMap<>();
+    private final EventLoops loops;
+    private final Channel listener;
+
+    /** Limits the threads, because that of an evicted connection may still wait for another node, or for a handler. */
+    private final Semaphore threads;
+
+    private final Set<FrameSocket> connections = ConcurrentHashMap.newKeySet();
 
     /** The connections whose handshakes are not complete, and the time of their start in nanoseconds. */
-    private final Map<Socket, Long> unidentified = new ConcurrentHashMap<>();
+    private final Map<FrameSocket, Long> unidentified = new ConcurrentHashMap<>();
 
-    /** The connections that carry a stream instead of calls. */
-    private final Set<Socket> streams = ConcurrentHashMap.newKeySet();
+    /** The connections that carry calls. */
+    private final Map<FrameSocket, Backlog> backlogs = new ConcurrentHashMap<>();
 
     /** The lease of each call in progress, and the time of its start in nanoseconds. */
     private final Map<Lease, Long> unanswered = new ConcurrentHashMap<>();
 
     private volatile boolean closed;
-    private @Nullable Thread acceptor;
 
-    private PeerListener(ServerSocket listener, PeerTls tls, Handshakes handshakes, NodeBudgets budgets) {
+    private PeerListener(
+            InetSocketAddress address, PeerTls tls, Handshakes handshakes, NodeBudgets budgets, EventLoops loops)
+            throws IOException {
         this.budgets = budgets;
-        this.listener = listener;
         this.tls = tls;
         this.handshakes = handshakes;
+        this.loops = loops;
+        this.threads = new Semaphore(2 * budgets.peerConnections().limit());
+        this.listener = BoundedAcceptor.bind(
+                new NodeAddress(address.getHostString(), address.getPort()),
+                loops.peers(),
+                budgets.peerConnections(),
+                this::accept);
     }
 
-    static PeerListener open(InetSocketAddress address, PeerTls tls, Handshakes handshakes, NodeBudgets budgets)
+    static PeerListener open(
+            InetSocketAddress address, PeerTls tls, Handshakes handshakes, NodeBudgets budgets, EventLoops loops)
             throws IOException {
-        var listener = new ServerSocket();
         try {
-            listener.setReuseAddress(true);
-            listener.bind(address, BACKLOG);
-        } catch (IOException | RuntimeException e) {
-            listener.close();
+            return new PeerListener(address, tls, handshakes, budgets, loops);
+        } catch (IOException e) {
             throw new IOException("cannot listen on " + address + ": " + e.getMessage(), e);
         }
-        var peers = new PeerListener(listener, tls, handshakes, budgets);
-        peers.acceptor = DaemonThreads.start("raft-accept-" + address.getPort(), peers::accept);
-        return peers;
     }
 
     InetSocketAddress address() {
-        return (InetSocketAddress) listener.getLocalSocketAddress();
+        return (InetSocketAddress) listener.localAddress();
     }
 
-    private void accept() {
-        SlotPool slots = budgets.peerConnections();
-        while (!closed) {
-            // Stop accepting while many evicted connections are still closing. Each keeps its thread and its buffers
-            // while it waits for memory or for a handler.
-            if (slots.closing() > slots.limit() / 2) {
-                LockSupport.parkNanos(BACKPRESSURE_POLL_NANOS);
-                continue;
-            }
-            try {
-                Socket socket = listener.accept();
-                Runnable close = () -> FrameSocket.close(socket);
-                Optional<Slot> slot = slots.admit(socket.getInetAddress(), close);
-                if (slot.isEmpty()) {
+    private void accept(Channel channel, Slot slot) {
+        var socket = new FrameSocket(channel);
+        ConnectionBudget budget = socket.limitBy(slot, budgets.peerFrames());
+        channel.pipeline().addLast(new ChannelInitializer<>() {
+            @Override
+            protected void initChannel(Channel registered) {
+                connections.add(socket);
+                socket.onClose(() -> {
+                    connections.remove(socket);
+                    backlogs.remove(socket);
+                });
+                if (closed || !threads.tryAcquire()) {
                     socket.close();
-                    continue;
-                }
-                connections.put(socket, UNIDENTIFIED);
-                var budget = new ConnectionBudget(slot.get(), budgets.peerFrames(), close);
-                DaemonThreads.start("raft-calls-" + socket.getPort(), () -> serve(socket, budget));
-                if (closed) {
-                    FrameSocket.close(socket);
-                }
-            } catch (IOException e) {
-                if (!closed) {
-                    LOG.warn("accepting a connection from another node failed", e);
-                    // Errors such as too many open files persist for a while, so back off.
-                    LockSupport.parkNanos(ACCEPT_BACKOFF_NANOS);
+                } else {
+                    DaemonThreads.start("raft-calls-" + socket.remoteAddress().getPort(), () -> serve(socket, budget));
                 }
             }
-        }
+        });
     }
 
-    private void serve(Socket socket, ConnectionBudget budget) {
-        try (socket) {
-            unidentified.put(socket, System.nanoTime());
-            FrameSocket frames = tls.accept(socket, budget);
-            Calls calls = handshakes.accept(frames);
-            unidentified.remove(socket);
-            FrameWriter replies = frames.writer();
-            connections.put(socket, replies);
-            while (!closed && !socket.isClosed()) {
-                if (replies.unwrittenBytes() > MAX_UNREAD_BYTES) {
-                    LockSupport.parkNanos(BACKPRESSURE_POLL_NANOS);
-                    continue;
-                }
-                Frame request;
-                try {
-                    request = frames.read(budget);
-                } catch (Frame.SkippedException e) {
-                    replies.write(failed(e.call(), e.toString()));
-                    continue;
-                }
-                budget.markUsed(calls.isKnownNode());
-                if (request.kind() == FrameKind.STREAM) {
-                    budget.takeLease().release();
-                    streams.add(socket);
-                    serveStream(calls, request, frames);
-                    return;
-                }
-                dispatch(calls, request, replies, budget.takeLease());
-            }
-        } catch (IOException e) {
-            if (!closed) {
-                LOG.debug("connection from {} ended: {}", socket.getRemoteSocketAddress(), e.toString());
-            }
-        } catch (RuntimeException | Error e) {
-            LOG.error("closing the connection from {} after an error", socket.getRemoteSocketAddress(), e);
-        } finally {
-            connections.remove(socket);
-            unidentified.remove(socket);
-            streams.remove(socket);
-            budget.release();
-        }
-    }
-
-    private static void serveStream(Calls calls, Frame request, FrameSocket frames) throws IOException {
+    private void serve(FrameSocket socket, ConnectionBudget budget) {
         try {
-            frames.setReadTimeout(STREAM_TIMEOUT);
-            calls.serveStream(request.bytes(), frames);
+            unidentified.put(socket, System.nanoTime());
+            tls.accept(socket);
+            Calls calls = handshakes.accept(socket);
+            unidentified.remove(socket);
+            FrameKind first = socket.peekKind();
+            budget.markUsed(calls.isKnownNode());
+            if (first == FrameKind.STREAM) {
+                serveStream(calls, socket);
+                socket.close();
+                return;
+            }
+            // A node sends its calls of methods and Raft's messages on separate connections.
+            if (first != FrameKind.CALL) {
+                socket.moveTo(loops.data().next());
+            }
+            backlogs.put(socket, new Backlog(0, System.nanoTime()));
+            socket.listen((decoder, unread) -> read(calls, socket, budget, decoder, unread))
+                    .whenComplete((never, failure) -> end(socket, failure));
+        } catch (IOException | RuntimeException | Error e) {
+            end(socket, e);
+        } finally {
+            unidentified.remove(socket);
+            threads.release();
+        }
+    }
+
+    private void end(FrameSocket socket, Throwable cause) {
+        socket.close();
+        backlogs.remove(socket);
+        if (!(cause instanceof IOException)) {
+            LOG.error("closing the connection from {} after an error", socket.remoteAddress(), cause);
+        } else if (!closed) {
+            LOG.debug("connection from {} ended: {}", socket.remoteAddress(), cause.toString());
+        }
+    }
+
+    private static void serveStream(Calls calls, FrameSocket socket) throws IOException {
+        socket.setTimeout(STREAM_TIMEOUT);
+        Frame request = socket.read();
+        try {
+            calls.serveStream(request.bytes(), socket);
         } catch (IOException | RuntimeException e) {
-            frames.writer().write(failed(request.call(), e.toString()));
+            socket.setTimeout(Duration.ofMillis(FrameSocket.CONNECT_TIMEOUT_MS));
+            try {
+                socket.write(failed(request.call(), e.toString()));
+            } catch (IOException broken) {
+                e.addSuppressed(broken);
+            }
             throw e;
         }
     }
 
-    private void dispatch(Calls calls, Frame request, FrameWriter replies, Lease memory) {
+    /** Pauses while the caller does not read its replies. */
+    private void read(Calls calls, FrameSocket socket, ConnectionBudget budget, FrameDecoder decoder, ByteBuf unread)
+            throws IOException {
+        while (!socket.isClosed() && socket.backlogBytes() == 0) {
+            try {
+                Frame request = decoder.next(unread, budget);
+                if (request == null) {
+                    return;
+                }
+                budget.markUsed(calls.isKnownNode());
+                dispatch(calls, request, socket, budget.takeLease());
+            } catch (FrameDecoder.SkippedException e) {
+                socket.send(failed(e.call(), e.toString()));
+            }
+        }
+    }
+
+    private void dispatch(Calls calls, Frame request, FrameSocket replies, Lease memory) {
         CompletableFuture<Frame.Payload> reply;
         memory.pin();
         try {
@@ -237,7 +240,7 @@ final class PeerListener implements Closeable {
         reply.whenComplete((payload, failure) -> {
             unanswered.remove(memory);
             memory.release();
-            replies.write(
+            replies.send(
                     failure == null
                             ? reply(call, payload)
                             : failed(call, Futures.cause(failure).toString()));
@@ -259,7 +262,7 @@ final class PeerListener implements Closeable {
     }
 
     /**
-     * Closes connections whose peer has stopped reading, because writing to them blocks shared threads. Also ends
+     * Closes connections whose peer has stopped reading, because their replies hold memory. Also ends
      * slow handshakes, and releases the memory of abandoned calls.
      */
     void closeStuckFor(long nanos) {
@@ -271,40 +274,26 @@ final class PeerListener implements Closeable {
         });
         unidentified.forEach((socket, startNanos) -> {
             if (System.nanoTime() - startNanos > HANDSHAKES_TIMEOUT.toNanos()) {
-                FrameSocket.close(socket);
+                socket.close();
             }
         });
-        connections.forEach((socket, replies) -> {
-            if (replies.busyNanos() > (streams.contains(socket) ? STREAM_TIMEOUT.toNanos() : nanos)) {
-                LOG.debug(
-                        "closing the connection from {}: it does not read its replies",
-                        socket.getRemoteSocketAddress());
-                FrameSocket.close(socket);
+        backlogs.replaceAll((socket, before) -> {
+            long bytes = socket.backlogBytes();
+            boolean shrinks = bytes == 0 || before.bytes() == 0 || bytes < before.bytes();
+            if (!shrinks && System.nanoTime() - before.sinceNanos() > nanos) {
+                LOG.debug("closing the connection from {}: it does not read its replies", socket.remoteAddress());
+                socket.close();
             }
+            return new Backlog(bytes, shrinks ? System.nanoTime() : before.sinceNanos());
         });
     }
 
     /** Closes the listener and all connections. Calls in progress are not interrupted. */
     @Override
-    public void close() throws IOException {
+    public void close() {
         closed = true;
-        listener.close();
-        joinAcceptor();
-        connections.keySet().forEach(FrameSocket::close);
-    }
-
-    /**
-     * Waits for the accepting thread to end, because until then the operating system still accepts connections. A node
-     * that reconnected meanwhile would not notice that this node is stopping.
-     */
-    private void joinAcceptor() {
-        Thread thread = acceptor;
-        if (thread != null) {
-            try {
-                thread.join(ACCEPTOR_JOIN_TIMEOUT_MS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
+        // The listener ends first, so that a node which reconnects finds that this one is stopping.
+        BoundedAcceptor.close(listener);
+        connections.forEach(FrameSocket::close);
     }
 }

@@ -5,7 +5,6 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
-import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
 import io.raftlog.common.ThrottledLog;
 import io.raftlog.protocol.MessageEntries;
@@ -13,18 +12,17 @@ import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteFailureException;
 import java.io.IOException;
+import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
@@ -44,15 +42,12 @@ import org.slf4j.LoggerFactory;
  */
 final class PeerMethods implements PeerPort {
     private static final Logger LOG = LoggerFactory.getLogger(PeerMethods.class);
-    private static final Duration SENDER_KEEP_ALIVE = Duration.ofSeconds(5);
 
-    /** The maximum number of calls that may be queued for sending to one node. */
-    static final int MAX_QUEUED_CALLS = 4_096;
     /**
      * The maximum number of concurrent incoming calls per method. Limiting bytes is not enough, because a pending call
      * takes far more heap than its frame.
      */
-    static final int MAX_PENDING_CALLS = 2 * MAX_QUEUED_CALLS;
+    static final int MAX_PENDING_CALLS = 2 * Peers.MAX_WAITING_CALLS;
 
     private static final int MAX_REQUEST_BYTES = 2 << 20;
     /**
@@ -69,9 +64,6 @@ final class PeerMethods implements PeerPort {
     private final ThrottledLog failures = new ThrottledLog(LOG::warn, System::nanoTime);
     private final Map<String, Calls<?, ?>> calls = new ConcurrentHashMap<>();
     private final Map<String, Streams<?, ?>> streams = new ConcurrentHashMap<>();
-
-    /** A single-threaded executor for each destination node, because connecting and writing may block. */
-    private final Map<RaftPeerId, ThreadPoolExecutor> senders = new ConcurrentHashMap<>();
 
     PeerMethods(Peers peers, PeerAdmission admission) {
         this.admission = admission;
@@ -96,33 +88,9 @@ final class PeerMethods implements PeerPort {
         var payload = new Frame.Payload.Bytes(ByteString.copyFrom(new byte[] {(byte) name.size()})
                 .concat(name)
                 .concat(encode(request)));
-        ThreadPoolExecutor sender = senders.computeIfAbsent(node, PeerMethods::newSender);
-        var sent = new CompletableFuture<CompletableFuture<ByteString>>();
-        Runnable send = () -> sent.completeAsync(() -> peers.callMethod(node, payload), Runnable::run);
-        try {
-            sender.execute(send);
-        } catch (RejectedExecutionException e) {
-            return CompletableFuture.failedFuture(new IOException(
-                    "the call was not sent: " + MAX_QUEUED_CALLS + " calls to " + node + " are waiting"));
-        }
-        CompletableFuture<R> response = sent.thenCompose(reply -> reply)
-                .thenApply(reply -> parseUnchecked(method.responses(), reply))
-                .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
-        return response.whenComplete((result, failure) -> {
-            if (!sent.isDone()) {
-                sender.remove(send);
-            }
-        });
-    }
-
-    private static ThreadPoolExecutor newSender(RaftPeerId node) {
-        return new ThreadPoolExecutor(
-                0,
-                1,
-                SENDER_KEEP_ALIVE.toMillis(),
-                TimeUnit.MILLISECONDS,
-                new LinkedBlockingQueue<>(MAX_QUEUED_CALLS),
-                DaemonThreads.named("raft-calls-to-" + node));
+        CompletableFuture<ByteString> reply = peers.callMethod(node, payload);
+        return reply.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .thenApply(bytes -> parseUnchecked(method.responses(), bytes));
     }
 
     @Override
@@ -168,9 +136,9 @@ final class PeerMethods implements PeerPort {
     public <Q extends Message, R extends Message> Stream<Q, R> open(
             int nodeId, Method<Q, R> method, Duration readTimeout) throws IOException {
         RaftPeerId node = PeerIds.of(nodeId);
-        FrameSocket socket = admission.tls().connect(peers.addressOf(node));
+        FrameSocket socket = peers.connect(node);
         try {
-            socket.setReadTimeout(readTimeout);
+            socket.setTimeout(readTimeout);
             Handshake sent = admission.handshakeFor(node.toString());
             socket.write(new Frame(FrameKind.IDENTIFY, admission.incarnation(), sent.toPayload()));
             try {

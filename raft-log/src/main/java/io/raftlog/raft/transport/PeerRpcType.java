@@ -1,11 +1,12 @@
 package io.raftlog.raft.transport;
 
 import io.raftlog.budget.NodeBudgets;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.model.PeerRoutes;
 import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.GroupActivity;
+import io.raftlog.raft.owner.OwnedReplicas;
 import io.raftlog.raft.workaround.NewReplicaVotes;
-import io.raftlog.raft.workaround.PausedGroups;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.UUID;
@@ -25,7 +26,7 @@ public final class PeerRpcType implements RpcType {
     /**
      * @param bind address on which this node accepts connections from other nodes
      * @param routes maps another node's address to the address that this node connects to
-     * @param votes validates and persists each vote before a vote or a vote request is sent
+     * @param loops serve the connections
      * @param activity learns of the events that Ratis has no callback for: a replica forgets its leader, because it has
      *     become a candidate or handled a vote request; the leader asks for an election; a heartbeat resets a timer
      * @param timeout time without a reply after which a connection is closed; also the timeout for a vote
@@ -39,9 +40,9 @@ public final class PeerRpcType implements RpcType {
             Duration timeout,
             Duration heartbeatInterval,
             ProposalHandler proposals,
-            DurableVotes votes,
+            EventLoops loops,
             GroupActivity activity,
-            PausedGroups paused,
+            OwnedReplicas replicas,
             NewReplicaVotes newReplicas,
             Predicate<UUID> hasFiles,
             ClusterNodes nodes) {

@@ -1,34 +1,30 @@
 package io.raftlog.raft.transport;
 
+import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
 import io.raftlog.common.ThrottledLog;
 import io.raftlog.common.Throwables;
 import io.raftlog.protocol.Names;
 import io.raftlog.raft.PeerSecurity;
 import io.raftlog.tls.CertificateIdentity;
 import io.raftlog.tls.NodeKeys;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
-import java.io.EOFException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.SequenceInputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSocket;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,8 +51,8 @@ final class PeerTls {
     /** The first byte of a TLS handshake record (RFC 8446, section 5.1). */
     private static final int TLS_HANDSHAKE = 0x16;
 
-    /** The timeout of each read during a TLS handshake. The first handshake of a JVM loads hundreds of classes. */
-    private static final int HANDSHAKE_TIMEOUT_MS = 5_000;
+    /** The timeout of a TLS handshake, and of each read around it. The first handshake of a JVM loads hundreds of classes. */
+    private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(10);
 
     private static final String[] PROTOCOLS = {"TLSv1.3"};
     private static final String[] CIPHER_SUITES = {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384"};
@@ -68,10 +64,10 @@ final class PeerTls {
     private final ThrottledLog refusals = new ThrottledLog(LOG::warn, System::nanoTime);
 
     /** The plain connections of a node with keys, which it must close when the cluster requires TLS. */
-    private final Set<Socket> plain = ConcurrentHashMap.newKeySet();
+    private final Set<FrameSocket> plain = ConcurrentHashMap.newKeySet();
 
     /** The encrypted connections, which must be closed when the CA of the other node is no longer trusted. */
-    private final Map<Socket, NodeKeys.Trust> encrypted = new ConcurrentHashMap<>();
+    private final Map<FrameSocket, NodeKeys.Trust> encrypted = new ConcurrentHashMap<>();
 
     PeerTls(String clusterId, PeerSecurity security) {
         this.clusterId = clusterId;
@@ -82,55 +78,44 @@ final class PeerTls {
      * Connects and sends the {@link Preamble}. After the name is resolved, it blocks for at most two seconds unless the
      * other node begins a TLS handshake.
      */
-    FrameSocket connect(InetSocketAddress address) throws IOException {
-        var socket = new Socket();
+    FrameSocket connect(InetSocketAddress address, EventLoop loop) throws IOException {
+        // Resolve the host name for each connection, because its address may have changed.
+        InetAddress host = resolver.resolve(address.getHostString());
+        FrameSocket socket = FrameSocket.connect(new InetSocketAddress(host, address.getPort()), loop);
         try {
-            // Resolve the host name for each connection, because its address may have changed.
-            socket.connect(
-                    new InetSocketAddress(resolver.resolve(address.getHostString()), address.getPort()),
-                    FrameSocket.CONNECT_TIMEOUT_MS);
-            socket.setTcpNoDelay(true);
             Optional<NodeKeys> keys = security.keys();
-            Socket stream = socket;
-            OptionalInt certified = OptionalInt.empty();
             if (keys.isPresent() && hasKeys(socket)) {
-                SSLSocket tls = (SSLSocket) keys.get()
-                        .raftContext()
-                        .getSocketFactory()
-                        .createSocket(socket, socket.getInetAddress().getHostAddress(), socket.getPort(), true);
-                certified = OptionalInt.of(handshakeAsCaller(tls));
-                trackEncrypted(socket, tls, keys.get());
-                limiter.exempt(socket.getInetAddress());
-                stream = tls;
+                SSLEngine engine = keys.get().raftContext().createSSLEngine(host.getHostAddress(), address.getPort());
+                engine.setUseClientMode(true);
+                handshakeAsCaller(socket, engine, keys.get());
             } else if (security.requiresTls()) {
                 throw new IOException("that node has no keys, and this one requires TLS; set security.file there, or"
                         + " let a new node join an open cluster with security=off");
             } else {
-                trackPlain(socket);
+                trackAdmitted(socket);
             }
-            socket.setSoTimeout(0);
-            Preamble.write(stream.getOutputStream());
-            return new FrameSocket(socket, stream, certified, null);
+            Preamble.write(socket);
+            socket.setTimeout(Duration.ZERO);
+            return socket;
         } catch (IOException | RuntimeException e) {
             socket.close();
             throw e;
         }
     }
 
-    private static boolean hasKeys(Socket socket) throws IOException {
-        socket.setSoTimeout(FrameSocket.CONNECT_TIMEOUT_MS);
-        socket.getOutputStream().write(QUERY);
-        return readFlag(socket.getInputStream());
+    private static boolean hasKeys(FrameSocket socket) throws IOException {
+        socket.setTimeout(Duration.ofMillis(FrameSocket.CONNECT_TIMEOUT_MS));
+        write(socket, QUERY);
+        return readFlag(socket);
     }
 
-    private int handshakeAsCaller(SSLSocket tls) throws IOException {
+    private void handshakeAsCaller(FrameSocket socket, SSLEngine engine, NodeKeys keys) throws IOException {
         try {
-            int certified = handshake(tls);
+            handshake(socket, engine, keys);
             // In TLS 1.3 the caller finishes first, so a refusal of its certificate arrives with this read.
-            if (readFlag(tls.getInputStream())) {
+            if (readFlag(socket)) {
                 security.peerAcceptsPlain();
             }
-            return certified;
         } catch (SSLException e) {
             throw new IOException(describe(e), e);
         }
@@ -144,67 +129,73 @@ final class PeerTls {
                 : "the TLS handshake failed: " + Names.printable(Throwables.message(failure));
     }
 
-    private static boolean readFlag(InputStream in) throws IOException {
-        int flag = read(in);
+    private static boolean readFlag(FrameSocket socket) throws IOException {
+        int flag = read(socket);
         if (flag > 1) {
             throw new IOException("not a raftlog node: unexpected byte %02x".formatted(flag));
         }
         return flag == 1;
     }
 
-    private static int read(InputStream in) throws IOException {
-        int found = in.read();
-        if (found < 0) {
-            throw new EOFException("the connection was closed before the handshake");
-        }
-        return found;
+    private static int read(FrameSocket socket) throws IOException {
+        return socket.read(unread -> unread.isReadable() ? unread.readUnsignedByte() : null);
+    }
+
+    private static int peek(FrameSocket socket) throws IOException {
+        return socket.read(unread -> unread.isReadable() ? unread.getUnsignedByte(unread.readerIndex()) : null);
+    }
+
+    private static void write(FrameSocket socket, int value) throws IOException {
+        socket.write(Unpooled.wrappedBuffer(new byte[] {(byte) value}));
     }
 
     /**
-     * Performs the listener's part, up to the {@link Preamble}. A plain connection is returned even if TLS is required,
+     * Performs the listener's part, up to the {@link Preamble}. A plain connection passes even if TLS is required,
      * so that {@link PeerAdmission} can tell the caller why it is refused.
      */
-    FrameSocket accept(Socket socket, ConnectionBudget budget) throws IOException {
-        socket.setTcpNoDelay(true);
-        socket.setSoTimeout(HANDSHAKE_TIMEOUT_MS);
+    void accept(FrameSocket socket) throws IOException {
+        socket.setTimeout(HANDSHAKE_TIMEOUT);
         Optional<NodeKeys> keys = security.keys();
-        // These reads are not buffered. Bytes that were sent before TLS could otherwise pass for bytes sent within it.
-        int first = read(socket.getInputStream());
-        if (first == QUERY) {
-            socket.getOutputStream().write(keys.isPresent() ? 1 : 0);
-            first = read(socket.getInputStream());
+        if (peek(socket) == QUERY) {
+            read(socket);
+            write(socket, keys.isPresent() ? 1 : 0);
         }
-        var consumed = new ByteArrayInputStream(new byte[] {(byte) first});
-        if (first != TLS_HANDSHAKE || keys.isEmpty()) {
-            Preamble.check(new DataInputStream(new SequenceInputStream(consumed, socket.getInputStream())));
-            socket.setSoTimeout(0);
-            return new FrameSocket(socket, socket, OptionalInt.empty(), budget);
+        if (peek(socket) == TLS_HANDSHAKE && keys.isPresent()) {
+            limiter.await(socket);
+            SSLEngine engine = keys.get().raftContext().createSSLEngine();
+            engine.setUseClientMode(false);
+            try {
+                handshake(socket, engine, keys.get());
+            } catch (SSLException e) {
+                refusals.log("refusing " + hostOf(socket) + " on the Raft port: " + describe(e));
+                throw e;
+            }
+            write(socket, security.requiresTls() ? 0 : 1);
         }
-        limiter.await(socket);
-        var tls = (SSLSocket) keys.get().raftContext().getSocketFactory().createSocket(socket, consumed, true);
-        int certified;
-        try {
-            certified = handshake(tls);
-        } catch (SSLException e) {
-            refusals.log("refusing " + socket.getInetAddress().getHostAddress() + " on the Raft port: " + describe(e));
-            throw e;
-        }
-        trackEncrypted(socket, tls, keys.get());
-        limiter.exempt(socket.getInetAddress());
-        tls.getOutputStream().write(security.requiresTls() ? 0 : 1);
-        Preamble.check(new DataInputStream(tls.getInputStream()));
-        socket.setSoTimeout(0);
-        return new FrameSocket(socket, tls, OptionalInt.of(certified), budget);
+        Preamble.check(socket);
+        socket.setTimeout(Duration.ZERO);
+    }
+
+    private static String hostOf(FrameSocket socket) {
+        return socket.remoteAddress().getAddress().getHostAddress();
+    }
+
+    private void handshake(FrameSocket socket, SSLEngine engine, NodeKeys keys) throws IOException {
+        SSLParameters parameters = new SSLParameters(CIPHER_SUITES, PROTOCOLS);
+        parameters.setNeedClientAuth(true);
+        engine.setSSLParameters(parameters);
+        socket.setTimeout(HANDSHAKE_TIMEOUT);
+        socket.startTls(engine);
+        List<X509Certificate> chain = Stream.of(engine.getSession().getPeerCertificates())
+                .map(X509Certificate.class::cast)
+                .toList();
+        socket.certify(nodeOf(chain.getFirst()));
+        encrypted.put(socket, keys.trust(chain));
+        limiter.exempt(socket.remoteAddress().getAddress());
     }
 
     /** Returns the id of the node of this cluster that the other end has proved to be. */
-    private int handshake(SSLSocket tls) throws IOException {
-        SSLParameters parameters = new SSLParameters(CIPHER_SUITES, PROTOCOLS);
-        parameters.setNeedClientAuth(true);
-        tls.setSSLParameters(parameters);
-        tls.setSoTimeout(HANDSHAKE_TIMEOUT_MS);
-        tls.startHandshake();
-        var certificate = (X509Certificate) tls.getSession().getPeerCertificates()[0];
+    private int nodeOf(X509Certificate certificate) throws SSLPeerUnverifiedException {
         try {
             // A resumed session skips the validation of the certificate.
             certificate.checkValidity();
@@ -220,25 +211,12 @@ final class PeerTls {
         return node.nodeId();
     }
 
-    private void trackEncrypted(Socket socket, SSLSocket tls, NodeKeys keys) throws IOException {
-        List<X509Certificate> chain = Stream.of(tls.getSession().getPeerCertificates())
-                .map(X509Certificate.class::cast)
-                .toList();
-        encrypted.put(socket, keys.trust(chain));
-    }
-
     /**
      * Makes {@link #closeForbidden} apply to an accepted plain connection. Before its handshake is checked, that would
      * close it without telling the caller why.
      */
-    void trackAdmitted(FrameSocket frames) {
-        if (frames.certifiedNode().isEmpty()) {
-            trackPlain(frames.socket());
-        }
-    }
-
-    private void trackPlain(Socket socket) {
-        if (security.keys().isPresent()) {
+    void trackAdmitted(FrameSocket socket) {
+        if (socket.certifiedNode().isEmpty() && security.keys().isPresent()) {
             plain.add(socket);
         }
     }
@@ -256,14 +234,14 @@ final class PeerTls {
         if (security.requiresTls()) {
             plain.forEach(FrameSocket::close);
         }
-        plain.removeIf(Socket::isClosed);
-        encrypted.keySet().removeIf(Socket::isClosed);
+        plain.removeIf(FrameSocket::isClosed);
+        encrypted.keySet().removeIf(FrameSocket::isClosed);
         encrypted.forEach((socket, trust) -> {
             if (!trust.holds()) {
                 LOG.info(
                         "closing a connection with {}, whose certificate has expired or is from a CA that was removed",
-                        socket.getInetAddress().getHostAddress());
-                FrameSocket.close(socket);
+                        hostOf(socket));
+                socket.close();
             }
         });
     }

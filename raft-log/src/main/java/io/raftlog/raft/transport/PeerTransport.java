@@ -4,11 +4,13 @@ import io.raftlog.budget.HeapShare;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.ThrottledLog;
+import io.raftlog.eventloop.EventLoops;
+import io.raftlog.eventloop.Strand;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RemoteGroupState;
-import io.raftlog.raft.workaround.GrantedVotes;
+import io.raftlog.raft.owner.OwnedReplicas;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
@@ -24,18 +26,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor.DiscardPolicy;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -66,28 +61,12 @@ import org.slf4j.LoggerFactory;
  * The RPC transport between Raft servers. All groups share one connection from each node to each other node.
  *
  * <p>Ratis' gRPC transport opens two streams for each group and follower, and a record passes through six threads. Each
- * thread switch costs as much as writing the record. In this transport, one thread creates and writes the appends of
- * all groups to a peer, and the thread that reads an append also handles it.
+ * thread switch costs as much as writing the record. Here the event loop that reads a frame also handles it.
  *
  * <p>Thread-safe.
  */
 public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronousProtocol {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTransport.class);
-
-    /**
-     * The maximum number of threads that handle calls from other nodes. It must exceed the number of concurrent
-     * elections, because a call can block until an election ends (see {@link GroupCallQueues}).
-     */
-    private static final int MAX_CALL_THREADS = 1_024;
-
-    /**
-     * The number of call threads that are started in advance and never exit. When a node fails, all groups that it led
-     * start elections at once. The JVM starts threads serially, so starting them on demand would stall the reader
-     * threads, and with them all groups.
-     */
-    private static final int CORE_CALL_THREADS = 32;
-
-    private static final Duration CALL_THREAD_KEEP_ALIVE = Duration.ofSeconds(10);
 
     /**
      * The limit on the bytes of in-flight appends to each peer. It is at most 7/16 of the memory pool in which a
@@ -107,34 +86,25 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
     private final Duration timeout;
     private final Duration heartbeatInterval;
     private final PeerCalls calls;
-    private final DurableVotes votes;
+    private final EventLoops loops;
+    private final OwnedReplicas replicas;
     private final GroupActivity activity;
     private final PeerAdmission admission;
     private final Peers peers;
     private final PeerMethods methods;
     private final ThrottledLog invalidReplies = new ThrottledLog(LOG::warn, System::nanoTime);
     private final Map<RaftGroupId, HeartbeatRounds> rounds = new ConcurrentHashMap<>();
-    private final Map<RaftGroupId, GrantedVotes> granted = new ConcurrentHashMap<>();
-    private final Map<RaftPeerId, Executor> replies = new ConcurrentHashMap<>();
+
     private final Map<RaftPeerId, Long> noSpaceNanos = new ConcurrentHashMap<>();
     private final CoalescedHeartbeats heartbeats = new CoalescedHeartbeats(this::sendHeartbeat);
     private final AppendBudget appends = new AppendBudget(MAX_IN_FLIGHT_BYTES, MAX_CATCH_UP_BYTES);
-    private final ScheduledExecutorService timeoutExecutor =
-            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-peers-watch"));
-    private final ScheduledThreadPoolExecutor heartbeatExecutor =
-            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("raft-heartbeats"), new DiscardPolicy());
-    private final Map<RaftPeerId, Executor> senders = new ConcurrentHashMap<>();
-    /** Has a thread for each peer that has appends, and for each appender that waits for a lock or a reply. */
-    private final ThreadPoolExecutor senderThreads = new ThreadPoolExecutor(
-            0,
-            Integer.MAX_VALUE,
-            1,
-            TimeUnit.MINUTES,
-            new SynchronousQueue<>(),
-            DaemonThreads.named("raft-appends"),
-            new DiscardPolicy());
+    /** Sends the coalesced heartbeats, and closes stuck connections. */
+    private final ScheduledExecutorService timer =
+            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("raft-heartbeats"));
 
-    private final ThreadPoolExecutor blockingCalls;
+    /** Has at most one thread for each connection. */
+    private final ExecutorService blockingCalls = Executors.newCachedThreadPool(DaemonThreads.numbered("raft-calls"));
+
     private volatile @Nullable PeerListener listener;
 
     PeerTransport(RpcType type, PeerRpcType.Settings settings, RaftServer server) {
@@ -144,30 +114,21 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.budgets = settings.budgets();
         this.timeout = settings.timeout();
         this.heartbeatInterval = settings.heartbeatInterval();
-        this.votes = settings.votes();
+        this.loops = settings.loops();
+        this.replicas = settings.replicas();
         this.activity = settings.activity();
         this.admission = new PeerAdmission(settings.nodes(), server);
 
-        this.peers = new Peers(settings.routes(), admission);
+        this.peers = new Peers(settings.routes(), admission, loops);
         this.methods = new PeerMethods(peers, admission);
-        var number = new AtomicInteger();
-        // The threads are named like Ratis' own.
-        // The server's id is read lazily, because Ratis assigns it only after creating the transport.
-        this.blockingCalls = new ThreadPoolExecutor(
-                CORE_CALL_THREADS,
-                MAX_CALL_THREADS,
-                CALL_THREAD_KEEP_ALIVE.toMillis(),
-                TimeUnit.MILLISECONDS,
-                new SynchronousQueue<>(),
-                task -> DaemonThreads.create(server.getId() + "@peer-calls-" + number.incrementAndGet(), task));
+
         this.calls = new PeerCalls(
                 server,
                 admission,
                 settings.proposals(),
-                votes,
                 activity,
                 methods,
-                settings.paused(),
+                replicas,
                 settings.newReplicas(),
                 settings.hasFiles(),
                 blockingCalls);
@@ -175,13 +136,12 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     @Override
     public synchronized void start() throws IOException {
-        heartbeatExecutor.setRemoveOnCancelPolicy(true);
-        blockingCalls.prestartAllCoreThreads();
-        listener = PeerListener.open(bind, admission.tls(), calls, budgets);
+
+        listener = PeerListener.open(bind, admission.tls(), calls, budgets, loops);
         long period = Math.max(1, timeout.toMillis() / 4);
-        timeoutExecutor.scheduleWithFixedDelay(this::closeStuck, period, period, TimeUnit.MILLISECONDS);
+        timer.scheduleWithFixedDelay(this::closeStuck, period, period, TimeUnit.MILLISECONDS);
         long interval = heartbeatInterval.toMillis();
-        heartbeatExecutor.scheduleWithFixedDelay(this::sendHeartbeats, interval, interval, TimeUnit.MILLISECONDS);
+        timer.scheduleWithFixedDelay(this::sendHeartbeats, interval, interval, TimeUnit.MILLISECONDS);
     }
 
     private void closeStuck() {
@@ -201,10 +161,10 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     @Override
     public synchronized void close() throws IOException {
-        timeoutExecutor.shutdownNow();
-        heartbeatExecutor.shutdownNow();
+        timer.shutdownNow();
+
         peers.close();
-        senderThreads.shutdown();
+
         blockingCalls.shutdown();
         if (listener != null) {
             listener.close();
@@ -257,26 +217,8 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-        RaftGroupId group = groupOf(request);
-        activity.leadershipChanged(group.getUuid());
+        activity.leadershipChanged(groupOf(request).getUuid());
         admission.requireMayVote();
-        if (request.getPreVote()) {
-            return sendVoteRequest(request);
-        }
-        long term = request.getCandidateTerm();
-        // A candidate votes for itself, so validate and persist that vote before requesting other votes.
-        if (!votes.confirms(group, term, server.getId())) {
-            throw new IOException("this replica of group " + group + " is not a candidate in term " + term
-                    + ": it has voted for another candidate or reached a later term");
-        }
-        RequestVoteReplyProto reply = sendVoteRequest(request);
-        if (reply.getServerReply().getSuccess()) {
-            granted(group).add(term, RaftPeerId.valueOf(reply.getServerReply().getReplyId()));
-        }
-        return reply;
-    }
-
-    private RequestVoteReplyProto sendVoteRequest(RequestVoteRequestProto request) throws IOException {
         return await(call(
                 FrameKind.VOTE,
                 request.getServerRequest(),
@@ -287,12 +229,17 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     @Override
     public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto request) throws IOException {
-        return await(call(
-                FrameKind.INSTALL_SNAPSHOT,
-                request.getServerRequest(),
-                request,
-                InstallSnapshotReplyProto.parser(),
-                RaftMessages::checkReply));
+        return await(installSnapshotAsync(request));
+    }
+
+    CompletableFuture<InstallSnapshotReplyProto> installSnapshotAsync(InstallSnapshotRequestProto request) {
+        return call(
+                        FrameKind.INSTALL_SNAPSHOT,
+                        request.getServerRequest(),
+                        request,
+                        InstallSnapshotReplyProto.parser(),
+                        RaftMessages::checkReply)
+                .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     @Override
@@ -317,6 +264,10 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return peers.call(peer.getId(), FrameKind.PROPOSE, new Frame.Payload.Bytes(proposal));
     }
 
+    public OwnedReplicas replicas() {
+        return replicas;
+    }
+
     public PeerPort port() {
         return methods;
     }
@@ -332,30 +283,6 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return peers.refusal(peer);
     }
 
-    /**
-     * Returns the executor that completes a leader's appends once they are durable. It is sequential, so one force of the
-     * journal wakes one thread for each leader, and a leader that does not read delays only its own replies.
-     */
-    public Executor repliesTo(@Nullable RaftPeerId leader) {
-        // On a leader, Ratis uses the same executor for the blocking call of a leadership transfer.
-        return leader == null || leader.equals(server.getId())
-                ? blockingCalls
-                : replies.computeIfAbsent(leader, first -> new RoundExecutor(blockingCalls));
-    }
-
-    /** Returns the executor on which all appenders to a follower take turns. A task may block only on that follower. */
-    Executor senderTo(RaftPeerId follower) {
-        return senders.computeIfAbsent(follower, first -> new RoundExecutor(senderThreads));
-    }
-
-    void runBlockingStep(Runnable step) {
-        senderThreads.execute(step);
-    }
-
-    ScheduledFuture<?> schedule(Runnable wake, long delayNanos) {
-        return heartbeatExecutor.schedule(wake, delayNanos, TimeUnit.NANOSECONDS);
-    }
-
     private void sendHeartbeats() {
         try {
             heartbeats.send();
@@ -366,16 +293,9 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         }
     }
 
-    /** Sends on another thread, because connecting or writing to an unresponsive node may block for a long time. */
     private CompletableFuture<BitSet> sendHeartbeat(RaftPeerId to, List<CoalescedHeartbeat.Led> groups) {
         var heartbeat = new Frame.Payload.Bytes(new CoalescedHeartbeat(server.getId(), groups).toBytes());
-        try {
-            return CompletableFuture.supplyAsync(() -> peers.call(to, FrameKind.HEARTBEAT, heartbeat), blockingCalls)
-                    .thenCompose(reply -> reply)
-                    .thenApply(CoalescedHeartbeat::readResponse);
-        } catch (RejectedExecutionException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+        return peers.call(to, FrameKind.HEARTBEAT, heartbeat).thenApply(CoalescedHeartbeat::readResponse);
     }
 
     CoalescedHeartbeats heartbeats() {
@@ -411,24 +331,14 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return rounds.computeIfAbsent(groupId, first -> new HeartbeatRounds());
     }
 
-    private GrantedVotes granted(RaftGroupId groupId) {
-        return granted.computeIfAbsent(groupId, first -> new GrantedVotes());
-    }
-
-    /** Returns whether this node has received votes from a majority of the group in the given term. */
-    public boolean isElected(RaftServer.Division division, long term) {
-        return granted(division.getMemberId().getGroupId()).elect(division, term);
-    }
-
     /** Drops the transport's state of a group that was closed on this node. */
     public void forget(UUID groupId) {
         rounds.remove(RaftGroupId.valueOf(groupId));
-        granted.remove(RaftGroupId.valueOf(groupId));
     }
 
     /**
      * Confirms that this node still leads the group. The future completes once a majority has accepted a message sent
-     * after this call, and fails if leadership is lost or the confirmation times out.
+     * after this call, and fails if leadership is lost or the confirmation times out. Call it in a step of the replica.
      */
     public CompletableFuture<Void> confirmLeadership(RaftServer.Division division) {
         if (!division.getInfo().isLeader()) {
@@ -440,7 +350,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
 
     /**
      * Tells the followers that the entries up to {@code index}, inclusive, are committed; see
-     * {@link io.raftlog.raft.RaftGroupHandle#announceCommit}.
+     * {@link io.raftlog.raft.RaftGroupHandle#announceCommit}. Call it in a step of the replica.
      */
     public void announceCommit(RaftGroupId groupId, long index) {
         rounds(groupId).announceCommit(index);
@@ -482,9 +392,13 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         return await(reply, timeout.toMillis());
     }
 
+    /** Blocks. A forked step lets its replica's other steps run meanwhile. */
     static <T> T await(CompletableFuture<T> reply, long timeoutMs) throws IOException {
+        if (Strand.isForked()) {
+            Strand.await(reply, TimeUnit.MILLISECONDS.toNanos(timeoutMs));
+        }
         try {
-            return reply.get(timeoutMs, TimeUnit.MILLISECONDS);
+            return reply.get(Strand.isForked() ? 0 : timeoutMs, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted while waiting for another node");

@@ -1,17 +1,27 @@
 package io.raftlog.raft.transport;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Throwables;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.model.PeerRoutes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -38,6 +48,10 @@ final class Peers {
 
     private static final Duration HOLDER_TIMEOUT = Duration.ofSeconds(3);
 
+    /** The most calls that may wait for a connection to one node. */
+    static final int MAX_WAITING_CALLS = 4_096;
+
+    private final EventLoops loops;
     private final PeerRoutes routes;
     private final PeerAdmission admission;
 
@@ -54,7 +68,8 @@ final class Peers {
 
     private volatile boolean closed;
 
-    Peers(PeerRoutes routes, PeerAdmission admission) {
+    Peers(PeerRoutes routes, PeerAdmission admission, EventLoops loops) {
+        this.loops = loops;
         this.admission = admission;
         this.routes = routes;
     }
@@ -77,7 +92,7 @@ final class Peers {
         return InetSocketAddress.createUnresolved(address.host(), address.port());
     }
 
-    /** Adds a node, or changes its address. Never blocks, because election threads call it. */
+    /** Adds a node, or changes its address. Never blocks. */
     void add(RaftPeer peer) {
         if (peer.getAddress() == null) {
             return;
@@ -85,18 +100,18 @@ final class Peers {
         NodeAddress advertised = NodeAddress.parse(peer.getAddress());
         InetSocketAddress address = unresolved(moved.getOrDefault(peer.getId(), routes.to(advertised)));
         setAddress(peer.getId(), advertised);
-        peers.compute(peer.getId(), (id, known) -> at(address, id, known));
+        peers.compute(peer.getId(), (id, known) -> at(address, id, known, loops.data()));
     }
 
     /** Returns the existing peer if its address is unchanged. Otherwise closes it and returns a new one. */
-    private Peer at(InetSocketAddress address, RaftPeerId id, @Nullable Peer known) {
+    private Peer at(InetSocketAddress address, RaftPeerId id, @Nullable Peer known, EventLoopGroup group) {
         if (known != null && known.address.equals(address)) {
             return known;
         }
         if (known != null) {
             known.close("its address has changed to " + address);
         }
-        return new Peer(id, address);
+        return new Peer(id, address, group.next());
     }
 
     /**
@@ -121,7 +136,7 @@ final class Peers {
      */
     private boolean responds(RaftPeerId id, InetSocketAddress address) {
         try {
-            PeerConnection probe = PeerConnection.to(address, id.toString(), admission.tls());
+            PeerConnection probe = PeerConnection.to(address, id.toString(), admission.tls(), loops.peers());
             probe.identify(admission);
             probe.close(new IOException("the probe is done"));
             return true;
@@ -142,9 +157,9 @@ final class Peers {
             return Optional.empty();
         }
         try {
-            FrameSocket socket = admission.tls().connect(addressOf(id));
+            FrameSocket socket = connect(id);
             try {
-                socket.setReadTimeout(HOLDER_TIMEOUT);
+                socket.setTimeout(HOLDER_TIMEOUT);
                 Handshake sent = admission.handshakeFor(id.toString());
                 socket.write(new Frame(FrameKind.IDENTIFY, Incarnations.QUERY, sent.toPayload()));
                 Frame reply = socket.read();
@@ -162,26 +177,28 @@ final class Peers {
         }
     }
 
-    /** Sends a request, blocking for up to two seconds to connect. The future fails with an {@link IOException}. */
-    CompletableFuture<ByteString> call(RaftPeerId id, FrameKind kind, Frame.Payload payload) {
-        Peer peer = peers.get(id);
-        if (peer == null) {
-            return CompletableFuture.failedFuture(new IOException("the address of " + id + " is not known"));
-        }
-        try {
-            return peer.connection().call(kind, payload);
-        } catch (IOException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+    /** Opens a connection for the caller alone; see {@link PeerTls#connect}. */
+    FrameSocket connect(RaftPeerId id) throws IOException {
+        return admission.tls().connect(addressOf(id), loops.peers());
     }
 
-    /** Sends a request like {@link #call}, but on the separate connection for {@link FrameKind#CALL} frames. */
+    /** Sends a request, without blocking. The future fails with an {@link IOException}. */
+    CompletableFuture<ByteString> call(RaftPeerId id, FrameKind kind, Frame.Payload payload) {
+        Peer peer = peers.get(id);
+        return peer == null
+                ? CompletableFuture.failedFuture(new IOException("the address of " + id + " is not known"))
+                : peer.call(kind, payload);
+    }
+
+    /**
+     * Sends a request like {@link #call}, but on the separate connection for {@link FrameKind#CALL} frames. It is dropped if the caller
+     * completes the future while it waits for the connection.
+     */
     CompletableFuture<ByteString> callMethod(RaftPeerId id, Frame.Payload payload) {
         try {
             InetSocketAddress address = addressOf(id);
             return methodPeers
-                    .compute(id, (key, known) -> at(address, id, known))
-                    .connection()
+                    .compute(id, (key, known) -> at(address, id, known, loops.peers()))
                     .call(FrameKind.CALL, payload);
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
@@ -216,28 +233,30 @@ final class Peers {
         }
     }
 
+    private record Waiting(FrameKind kind, Frame.Payload payload, CompletableFuture<ByteString> reply) {}
+
     private final class Peer {
+        private final EventLoop loop;
         private final RaftPeerId id;
         private final InetSocketAddress address;
         private volatile @Nullable PeerConnection connection;
-        /** The most recent connection attempt. */
+        /** The calls that wait for the attempt to connect, in their order; null unless one is in progress. */
         @GuardedBy("this")
-        private @Nullable CompletableFuture<PeerConnection> connecting;
+        private @Nullable List<Waiting> waiting;
         /** The last attempt to connect, if it failed; otherwise null. */
         private volatile @Nullable Refusal refused;
         /** Whether this peer must not connect any more: its address has changed, or this node is stopping. */
         private volatile boolean ended;
 
-        Peer(RaftPeerId id, InetSocketAddress address) {
+        Peer(RaftPeerId id, InetSocketAddress address, EventLoop loop) {
+            this.loop = loop;
             this.id = id;
             this.address = address;
         }
 
-        PeerConnection connection() throws IOException {
+        CompletableFuture<ByteString> call(FrameKind kind, Frame.Payload payload) {
             PeerConnection current = connection;
-            return current != null && !current.isBroken()
-                    ? current
-                    : PeerTransport.await(connecting(), CONNECT_ATTEMPT_TIMEOUT_MS);
+            return current != null && !current.isBroken() ? current.call(kind, payload) : callLater(kind, payload);
         }
 
         /** Whether the last attempt to connect has met silence. */
@@ -252,45 +271,77 @@ final class Peers {
             return last != null && last.isRecent() ? last.reason() : null;
         }
 
-        /**
-         * Returns the connection attempt in progress, or starts one. The attempt runs on its own thread, because the
-         * callers include election threads, which Ratis interrupts when their election ends.
-         */
-        private synchronized CompletableFuture<PeerConnection> connecting() throws IOException {
-            if (connecting != null && !connecting.isDone()) {
-                return connecting;
+        /** Queues a call for the attempt to connect, and starts one if none is in progress. Its handshakes block, so it has a thread. */
+        private synchronized CompletableFuture<ByteString> callLater(FrameKind kind, Frame.Payload payload) {
+            if (waiting == null) {
+                PeerConnection current = connection;
+                if (current != null && current.isOpen()) {
+                    return current.call(kind, payload);
+                }
+                IOException refusal = closed || ended
+                        ? new IOException(closed ? "this node is stopping" : id + " has changed its address")
+                        : refusal();
+                if (refusal != null) {
+                    return CompletableFuture.failedFuture(refusal);
+                }
+                waiting = new ArrayList<>();
+                DaemonThreads.start("raft-connect-" + id, this::connect);
             }
-            PeerConnection current = connection;
-            if (current != null && !current.isBroken()) {
-                return CompletableFuture.completedFuture(current);
+            if (waiting.size() >= MAX_WAITING_CALLS) {
+                return CompletableFuture.failedFuture(new IOException(
+                        "the call was not sent: " + MAX_WAITING_CALLS + " calls to " + id + " are waiting"));
             }
-            if (closed || ended) {
-                throw new IOException(closed ? "this node is stopping" : id + " has changed its address");
-            }
-            IOException refusal = refusal();
-            if (refusal != null) {
-                throw refusal;
-            }
-            var next = new CompletableFuture<PeerConnection>();
-            DaemonThreads.start("raft-connect-" + id, () -> connect(next));
-            connecting = next;
-            return next;
+            var call = new Waiting(kind, payload, new CompletableFuture<>());
+            waiting.add(call);
+            CompletableFuture.delayedExecutor(CONNECT_ATTEMPT_TIMEOUT_MS, TimeUnit.MILLISECONDS, Runnable::run)
+                    .execute(() -> giveUp(call));
+            return call.reply();
         }
 
-        private void connect(CompletableFuture<PeerConnection> result) {
+        /** An attempt can take longer than a call should wait, for example in its first lookup of a name. */
+        private void giveUp(Waiting call) {
+            synchronized (this) {
+                if (waiting == null || !waiting.remove(call)) {
+                    return;
+                }
+            }
+            call.reply()
+                    .completeExceptionally(new IOException(
+                            "no response within " + CONNECT_ATTEMPT_TIMEOUT_MS + " ms", new TimeoutException()));
+        }
+
+        /** Ends the attempt to connect. The waiting calls are sent before the connection takes any other. */
+        private void settle(@Nullable PeerConnection next, Function<Waiting, CompletableFuture<ByteString>> send) {
+            Map<Waiting, CompletableFuture<ByteString>> sent = new LinkedHashMap<>();
+            synchronized (this) {
+                Objects.requireNonNull(waiting).stream()
+                        .filter(call -> !call.reply().isDone())
+                        .forEach(call -> sent.put(call, send.apply(call)));
+                waiting = null;
+                connection = next;
+            }
+            sent.forEach((call, reply) -> reply.whenComplete((bytes, failure) -> {
+                if (failure == null) {
+                    call.reply().complete(bytes);
+                } else {
+                    call.reply().completeExceptionally(failure);
+                }
+            }));
+        }
+
+        private void connect() {
             long startNanos = System.nanoTime();
             try {
-                PeerConnection next = PeerConnection.to(address, id.toString(), admission.tls());
+                PeerConnection next = PeerConnection.to(address, id.toString(), admission.tls(), loop);
                 next.identify(admission);
-                connection = next;
-                if (closed || ended) {
-                    close("the connection is no longer needed");
-                }
                 if (refused != null) {
                     LOG.info("connected to {}", id);
                     refused = null;
                 }
-                result.complete(next);
+                settle(next, call -> next.call(call.kind(), call.payload()));
+                if (closed || ended) {
+                    close("the connection is no longer needed");
+                }
             } catch (IOException | RuntimeException | Error e) {
                 IOException reason = new IOException(
                         "cannot connect to " + id + " at " + address.getHostString() + ":" + address.getPort() + ": "
@@ -301,7 +352,7 @@ final class Peers {
                 }
                 long nowNanos = System.nanoTime();
                 refused = new Refusal(reason, nowNanos, nowNanos - startNanos >= SILENCE_NANOS);
-                result.completeExceptionally(reason);
+                settle(null, call -> CompletableFuture.failedFuture(reason));
             }
         }
 

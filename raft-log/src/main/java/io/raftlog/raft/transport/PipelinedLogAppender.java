@@ -2,20 +2,16 @@ package io.raftlog.raft.transport;
 
 import static io.raftlog.raft.transport.FollowerProgress.NONE;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.raft.NoSpaceException;
-import io.raftlog.raft.transport.FollowerProgress.Action;
+import io.raftlog.raft.owner.OwnedReplica;
 import io.raftlog.raft.transport.FollowerProgress.Leader;
 import io.raftlog.raft.transport.FollowerProgress.Request;
-import io.raftlog.raft.workaround.DirectCommit;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -38,8 +34,7 @@ import org.slf4j.LoggerFactory;
  * Replicates one group's log to one follower. It reads the log and sends the requests that {@link FollowerProgress} decides on, and copies the
  * follower's indexes to Ratis, which commits by them.
  *
- * <p>An appender has no thread. It runs in steps, one at a time, on the {@linkplain PeerTransport#senderTo sender} that all groups
- * share. Replies are handled by the connection's reader thread.
+ * <p>Confined to the replica's strand, apart from {@link #isInSync} and the methods of {@link CoalescedHeartbeats.Sender}.
  */
 final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHeartbeats.Sender {
     private static final Logger LOG = LoggerFactory.getLogger(PipelinedLogAppender.class);
@@ -49,35 +44,33 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     private static final long COMMIT_INFO_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final HeartbeatRounds rounds;
-    private final AtomicLong callIds = new AtomicLong();
-    /** Its lock is never held during I/O, or while another lock is taken. */
-    @GuardedBy("itself")
+    private final OwnedReplica owner;
     private final FollowerProgress progress;
-
-    private final long term;
     private final FollowerLag lag;
-    private volatile boolean inSync;
+    private final long term;
 
-    /**
-     * The higher term that the follower has reported, or 0. A step handles it, because that needs a lock that may
-     * wait for the disk, and the thread that reads the replies serves all groups.
-     */
-    private final AtomicLong followerTerm = new AtomicLong();
+    private long callIds;
+    private long commitInfosDueNanos = System.nanoTime();
 
-    private final Executor sender;
-    /** The wake-ups since the appender was last idle. It starts above 0, so that no step runs before {@link #start}. */
-    private final AtomicLong wakeUps = new AtomicLong(1);
+    /** Whether a step is queued. None is before {@link #start}. */
+    private boolean awake = true;
 
-    private volatile boolean stopped;
+    private @Nullable Future<?> timer;
+    private long timerDueNanos;
 
-    @GuardedBy("this")
-    private @Nullable ScheduledFuture<?> timer;
-
-    /** The next request's entries while they are read. Used only by steps. */
+    /** The next request's entries while they are read. */
     private @Nullable Read reading;
 
-    /** Used only by steps. */
-    private long commitInfosDueNanos = System.nanoTime();
+    /** Whether a snapshot notification awaits its reply. Nothing else is sent meanwhile. */
+    private boolean notifying;
+
+    private volatile boolean inSync;
+
+    /** See {@link FollowerProgress#mayCoalesce}. */
+    private volatile boolean idle;
+
+    /** A copy of what {@link #progress} knows, for the thread of the coalesced heartbeats. */
+    private volatile boolean coalesced;
 
     /** A batch that holds its bytes of the {@link AppendBudget}. It is obsolete once its run has ended. */
     private record Read(long run, @Nullable TermIndex previous, AppendBatch batch) {}
@@ -85,7 +78,10 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     PipelinedLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
         super(server, leader, follower);
         this.rounds = getServerRpc().rounds(server.getMemberId().getGroupId());
-        this.sender = getServerRpc().senderTo(follower.getId());
+        this.owner = getServerRpc()
+                .replicas()
+                .find(server.getMemberId().getGroupId())
+                .orElseThrow();
         this.term = server.getInfo().getCurrentTerm();
         this.progress = new FollowerProgress(follower.getNextIndex(), System.nanoTime());
         this.lag = new FollowerLag(follower.getNextIndex() == RaftLog.LEAST_VALID_LOG_INDEX, System.nanoTime());
@@ -98,7 +94,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     @Override
     public long getCallId() {
-        return callIds.get();
+        return callIds;
     }
 
     @Override
@@ -108,18 +104,14 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     @Override
     public boolean hasPendingDataRequests() {
-        synchronized (progress) {
-            return progress.hasEntriesInFlight();
-        }
+        return progress.hasEntriesInFlight();
     }
 
     @Override
-    public synchronized void start() {
-        if (!stopped) {
-            rounds.register(this);
-            getServerRpc().heartbeats().add(this);
-            sender.execute(this::step);
-        }
+    public void start() {
+        rounds.register(this);
+        getServerRpc().heartbeats().add(this);
+        owner.execute(this::step);
     }
 
     @Override
@@ -128,19 +120,11 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     @Override
-    public boolean isRunning() {
-        return !stopped && super.isRunning();
-    }
-
-    /** Does not wait for a step in progress. That step sends no request in a later term, so it is like a delayed message. */
-    @Override
     public CompletableFuture<LifeCycle.State> stopAsync() {
-        synchronized (this) {
-            stopped = true;
-            if (timer != null) {
-                timer.cancel(false);
-            }
+        if (timer != null) {
+            timer.cancel(false);
         }
+        discardRead();
         getServerRpc().heartbeats().remove(this);
         rounds.unregister(this);
         getServerRpc().activity().inSyncChanged();
@@ -148,57 +132,47 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     private void wake() {
-        if (wakeUps.getAndIncrement() == 0) {
-            sender.execute(this::step);
+        if (!awake) {
+            awake = true;
+            owner.execute(this::step);
         }
     }
 
     private void step() {
-        if (isRunning()) {
-            run(this::sendWhatIsDue, wakeUps.get());
-        } else {
-            discardRead();
+        awake = false;
+        if (!isRunning() || notifying) {
+            return;
         }
-    }
-
-    private interface Part {
-        /** Returns the rest of the step if that may block on anything but the follower, and otherwise null. */
-        @Nullable
-        Part run() throws IOException;
-    }
-
-    private void run(Part part, long handledWakeUps) {
         try {
-            Part rest = part.run();
-            if (rest != null) {
-                getServerRpc().runBlockingStep(() -> run(rest, handledWakeUps));
-                return;
-            }
-            long waitNanos = waitNanos();
-            if (waitNanos > 0 && wakeUps.compareAndSet(handledWakeUps, 0)) {
-                wakeAfter(waitNanos);
-            } else {
-                sender.execute(this::step);
-            }
-        } catch (IOException | RuntimeException | Error e) {
-            discardRead();
-            // After the end of the leadership, the next leader may have truncated the entries that were being read.
-            if (isRunning() && getServer().getInfo().getCurrentTerm() == term) {
-                LOG.warn("{} failed, and is replaced", this, e);
-                getLeaderState().restart(this);
-            }
+            sendWhatIsDue();
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("{} failed, and is replaced", this, e);
+            getLeaderState().restart(this);
+            return;
+        }
+        long now = System.nanoTime();
+        Leader leader = leader();
+        idle = progress.mayCoalesce(leader.lastIndex(), now);
+        long waitNanos = progress.waitNanos(leader, now);
+        if (waitNanos <= 0) {
+            wake();
+        } else if (timer == null || now + waitNanos - timerDueNanos < 0) {
+            // An earlier timer stays, so that a busy appender does not set one for each entry.
+            setTimer(now, waitNanos);
         }
     }
 
-    /** Keeps an earlier timer, so that a busy appender does not set one for each entry. */
-    private synchronized void wakeAfter(long nanos) {
-        long left = timer == null ? 0 : timer.getDelay(TimeUnit.NANOSECONDS);
-        if (!stopped && (left <= 0 || left > nanos)) {
-            if (timer != null && left > 0) {
-                timer.cancel(false);
-            }
-            timer = getServerRpc().schedule(this::wake, nanos);
+    private void setTimer(long nowNanos, long waitNanos) {
+        if (timer != null) {
+            timer.cancel(false);
         }
+        timerDueNanos = nowNanos + waitNanos;
+        timer = owner.schedule(
+                () -> {
+                    timer = null;
+                    wake();
+                },
+                waitNanos);
     }
 
     /** Whether the follower is a voter, and {@linkplain FollowerLag in sync}. */
@@ -207,14 +181,12 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     private void updateInSync() {
-        synchronized (lag) {
-            boolean now =
-                    lag.isInSync(getFollower().getMatchIndex(), getRaftLog().getLastCommittedIndex(), System.nanoTime())
-                            && getServer().getRaftConf().getPeer(getFollowerId()) != null;
-            if (now != inSync) {
-                inSync = now;
-                getServerRpc().activity().inSyncChanged();
-            }
+        boolean now =
+                lag.isInSync(getFollower().getMatchIndex(), getRaftLog().getLastCommittedIndex(), System.nanoTime())
+                        && getServer().getRaftConf().getPeer(getFollowerId()) != null;
+        if (now != inSync) {
+            inSync = now;
+            getServerRpc().activity().inSyncChanged();
         }
     }
 
@@ -226,59 +198,36 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                 getServerRpc().catchUpPauseNanos(getFollowerId()));
     }
 
-    private @Nullable Part sendWhatIsDue() throws IOException {
-        if (followerTerm.get() != 0) {
-            return () -> {
-                onFollowerTerm(followerTerm.getAndSet(0));
-                return null;
-            };
-        }
+    private void sendWhatIsDue() throws IOException {
         updateInSync();
         sendRead();
         Leader leader = leader();
-        Action action;
-        long run;
-        long next;
-        synchronized (progress) {
-            long now = System.nanoTime();
-            if (!progress.isDue(leader, now)) {
-                return null;
-            }
-            action = progress.decide(leader, now);
-            run = progress.run();
-            next = progress.nextIndex();
+        long now = System.nanoTime();
+        if (!progress.isDue(leader, now)) {
+            return;
         }
         IOException refusal = getServerRpc().refusal(getFollowerId());
         if (refusal != null) {
             // A connection attempt to the follower has just failed, so fail without building a request.
-            failed(run, refusal);
-            return null;
+            failed(progress.run(), refusal);
+            return;
         }
         TermIndex firstAvailable = shouldNotifyToInstallSnapshot();
         if (firstAvailable != null) {
-            return () -> {
-                notifyInstallSnapshot(run, firstAvailable);
-                if (getHeartbeatWaitTimeMs() <= 0) {
-                    sendHeartbeat();
-                }
-                return null;
-            };
+            notifyInstallSnapshot(firstAvailable);
+            return;
         }
-        switch (action) {
+        switch (progress.decide(leader, now)) {
             case HEARTBEAT -> sendHeartbeat();
-            case APPEND -> beginRead(run, next, leader.lastIndex());
-            case COMMIT -> announceCommit(run, next);
+            case APPEND -> beginRead(progress.run(), progress.nextIndex(), leader.lastIndex());
+            case COMMIT -> announceCommit(progress.run(), progress.nextIndex());
             case WAIT -> {}
         }
-        return null;
     }
 
     @Override
     public boolean shouldSendAppendEntries() {
-        Leader leader = leader();
-        synchronized (progress) {
-            return progress.isDue(leader, System.nanoTime());
-        }
+        return progress.isDue(leader(), System.nanoTime());
     }
 
     /**
@@ -287,25 +236,17 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
      */
     @Override
     public void notifyLogAppender() {
-        if (shouldSendAppendEntries()) {
+        if (!awake && shouldSendAppendEntries()) {
             wake();
-        }
-    }
-
-    private long waitNanos() {
-        Leader leader = leader();
-        synchronized (progress) {
-            return progress.waitNanos(leader, System.nanoTime());
         }
     }
 
     /** Called when a linearizable read needs a heartbeat's reply. */
     @Override
     public void triggerHeartbeat() {
-        synchronized (progress) {
-            progress.onRead(System.nanoTime());
-        }
-        resumeHeartbeats();
+        progress.onRead(System.nanoTime());
+        idle = false;
+        setCoalesced(false);
         super.triggerHeartbeat();
     }
 
@@ -320,15 +261,10 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
      */
     @Override
     public CoalescedHeartbeat.@Nullable Led leadership() {
-        long lastIndex = getRaftLog().getNextIndex() - 1;
-        boolean caughtUp = getFollower().getCommitIndex() >= getRaftLog().getLastCommittedIndex();
-        synchronized (progress) {
-            caughtUp &= progress.mayCoalesce(lastIndex, System.nanoTime());
-        }
-        return caughtUp && isRunning()
-                ? new CoalescedHeartbeat.Led(
-                        getServer().getMemberId().getGroupId(),
-                        getServer().getInfo().getCurrentTerm())
+        return isRunning()
+                        && idle
+                        && getFollower().getCommitIndex() >= getRaftLog().getLastCommittedIndex()
+                ? new CoalescedHeartbeat.Led(getServer().getMemberId().getGroupId(), term)
                 : null;
     }
 
@@ -336,26 +272,21 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     public void confirmed(Timestamp sentAt) {
         getFollower().updateLastRespondedAppendEntriesSendTime(sentAt);
         getFollower().updateLastRpcResponseTime();
-        synchronized (progress) {
-            progress.setCoalesced(true);
+        if (!coalesced) {
+            owner.execute(() -> setCoalesced(true));
         }
     }
 
     @Override
     public void notConfirmed() {
-        // No step runs while the sender is stuck in a write to this follower.
-        if (inSync && isRunning()) {
-            updateInSync();
+        if (coalesced) {
+            owner.execute(() -> setCoalesced(false));
         }
-        resumeHeartbeats();
     }
 
-    private void resumeHeartbeats() {
-        boolean wasCoalesced;
-        synchronized (progress) {
-            wasCoalesced = progress.setCoalesced(false);
-        }
-        if (wasCoalesced) {
+    private void setCoalesced(boolean confirmed) {
+        coalesced = confirmed;
+        if (progress.setCoalesced(confirmed) && !confirmed) {
             wake();
         }
     }
@@ -364,14 +295,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         return getServerRpc().appends();
     }
 
-    private long currentRun() {
-        synchronized (progress) {
-            return progress.run();
-        }
-    }
-
     private void sendHeartbeat() throws IOException {
-        long run = currentRun();
+        long run = progress.run();
         send(run, hasPendingDataRequests() ? null : getPrevious(getFollower().getNextIndex()), List.of(), 0);
     }
 
@@ -386,9 +311,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             return;
         }
         long commitIndex = getRaftLog().getLastCommittedIndex();
-        synchronized (progress) {
-            progress.skipCommit(commitIndex);
-        }
+        progress.skipCommit(commitIndex);
     }
 
     private void beginRead(long run, long next, long lastIndex) throws IOException {
@@ -403,9 +326,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
         long estimate = Math.min(AppendBatch.MAX_BYTES, (lastIndex + 1 - next) * ESTIMATED_ENTRY_BYTES);
         boolean acquired = budget().tryAcquire(
                         getFollowerId(), estimate, next > getRaftLog().getLastCommittedIndex());
-        synchronized (progress) {
-            progress.onBudget(acquired);
-        }
+        progress.onBudget(acquired);
         if (!acquired) {
             return;
         }
@@ -415,7 +336,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             budget().acquire(getFollowerId(), batch.bytes());
             setReading(new Read(run, previous, batch));
             if (!sendRead()) {
-                batch.ready().thenRun(this::wake);
+                batch.ready().thenRunAsync(this::wake, owner);
             }
         } finally {
             budget().release(getFollowerId(), estimate);
@@ -424,15 +345,13 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     private void setReading(@Nullable Read read) {
         reading = read;
-        synchronized (progress) {
-            progress.setReading(read != null);
-        }
+        progress.setReading(read != null);
     }
 
     /** Sends the entries that were being read, unless they are obsolete. Returns false if they are still being read. */
     private boolean sendRead() throws IOException {
         Read read = reading;
-        if (read != null && read.run() == currentRun()) {
+        if (read != null && read.run() == progress.run()) {
             if (!read.batch().ready().isDone()) {
                 return false;
             }
@@ -455,9 +374,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     /** @param bytes what the request holds of the {@link AppendBudget} until its reply */
     private void send(long run, @Nullable TermIndex previous, List<LogEntryProto> entries, long bytes)
             throws IOException {
-        long callId = callIds.getAndIncrement();
-        // The log is read first. Ratis builds no request after the end of the term, when the log may have been
-        // truncated.
+        long callId = callIds++;
+
         long fingerprint = getFollower().getMatchIndex() == RaftLog.INVALID_LOG_INDEX
                 ? LogMatching.fingerprintFor(
                         getRaftLog(), previous, getFollower().getNextIndex())
@@ -472,25 +390,26 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                 message.hasPreviousLog() ? message.getPreviousLog().getIndex() : NONE,
                 entries.isEmpty() ? NONE : entries.get(0).getIndex(),
                 entries.isEmpty() ? NONE : entries.getLast().getIndex());
-        synchronized (progress) {
-            if (!progress.onSend(request, message.getLeaderCommit())) {
-                return;
-            }
-            publishIndexes();
+        if (!progress.onSend(request, message.getLeaderCommit())) {
+            return;
         }
+        publishIndexes();
         resetHeartbeatTrigger();
         Timestamp sentAt = Timestamp.currentTime();
         getFollower().updateLastRpcSendTime(entries.isEmpty());
         var call = getServerRpc().appendEntriesAsync(message);
         budget().acquire(getFollowerId(), bytes);
-        call.whenComplete((reply, failure) -> {
+        call.whenComplete((reply, failure) -> owner.execute(() -> {
             budget().release(getFollowerId(), bytes);
+            if (!isRunning()) {
+                return;
+            }
             if (failure == null) {
                 onReply(request, sentAt, reply);
             } else {
                 failed(run, failure);
             }
-        });
+        }));
     }
 
     /** Adds the members' commit indexes, up to which the follower may purge, to each heartbeat and to a few appends. */
@@ -505,8 +424,7 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
                 .build();
     }
 
-    /** Copies the indexes to Ratis. The lock keeps an older copy from overtaking this one. */
-    @GuardedBy("progress")
+    /** Copies the indexes to Ratis. */
     private void publishIndexes() {
         getFollower().updateMatchIndex(progress.matchIndex());
         if (progress.nextIndex() < getFollower().getNextIndex()) {
@@ -523,33 +441,26 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
             case SUCCESS -> succeeded(request, reply);
             case NOT_LEADER -> {
                 LOG.info("{} refused an append: it is in term {}", getFollower().getName(), reply.getTerm());
-                followerTerm.set(reply.getTerm());
-                wake();
+                onFollowerTerm(reply.getTerm());
             }
             case INCONSISTENCY -> {
-                synchronized (progress) {
-                    progress.onRejected(request, reply.getNextIndex());
-                    publishIndexes();
-                }
+                progress.onRejected(request, reply.getNextIndex());
+                publishIndexes();
             }
             default -> throw new IllegalStateException("reply of unknown result " + reply.getResult());
         }
         lag.onReply(reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS);
         updateInSync();
         getLeaderState().onAppendEntriesReply(this, reply);
+        idle = progress.mayCoalesce(getRaftLog().getNextIndex() - 1, System.nanoTime());
         notifyLogAppender();
     }
 
     private void succeeded(Request request, AppendEntriesReplyProto reply) {
-        boolean advanced;
-        synchronized (progress) {
-            advanced = progress.onAccepted(request, reply.getMatchIndex(), reply.getFollowerCommit());
-            publishIndexes();
-        }
-        // Report the new match index before the bookkeeping below, because this reply may commit entries that clients
-        // are waiting for.
+        boolean advanced = progress.onAccepted(request, reply.getMatchIndex(), reply.getFollowerCommit());
+        publishIndexes();
         if (advanced) {
-            DirectCommit.onMatch(getServer(), getLeaderState(), getFollower());
+            getLeaderState().onFollowerSuccessAppendEntries(getFollower());
         }
         rounds.accepted(this, request.callId());
         getLeaderState().onFollowerCommitIndex(getFollower(), reply.getFollowerCommit());
@@ -557,21 +468,16 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
 
     private void failed(long run, Throwable failure) {
         long commitIndex = getRaftLog().getLastCommittedIndex();
-        int failures;
-        boolean noSpace;
-        synchronized (progress) {
-            failures = progress.onFailure(run, NoSpaceException.isCauseOf(failure), commitIndex, System.nanoTime());
-            noSpace = progress.isRefusedForSpace();
-            publishIndexes();
-        }
+        int failures = progress.onFailure(run, NoSpaceException.isCauseOf(failure), commitIndex, System.nanoTime());
+        publishIndexes();
         if (failures == 0) {
             return;
         }
         lag.onReply(false);
-        if (noSpace) {
+        if (progress.isRefusedForSpace()) {
             getServerRpc().pauseCatchUp(getFollowerId());
         }
-        if (failures == 1 && isRunning()) {
+        if (failures == 1) {
             // Debug level is enough, because Peers logs an unreachable node once for all groups.
             LOG.debug("{}: the follower is not responding; will retry: {}", this, failure.getMessage());
         }
@@ -583,19 +489,30 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
      * Notifies the follower that it needs a snapshot, because its next entries were purged from the leader's log. The
      * follower downloads a seed, and its reply shows whether the installation is complete.
      */
-    private void notifyInstallSnapshot(long run, TermIndex firstAvailable) {
-        var request = newInstallSnapshotNotificationRequest(firstComparable(firstAvailable));
-        if (request.getLeaderTerm() != term) {
-            return; // Ratis names the replica's current term, in which the follower would take it for the leader.
+    private void notifyInstallSnapshot(TermIndex firstAvailable) throws IOException {
+        long run = progress.run();
+        if (getHeartbeatWaitTimeMs() <= 0) {
+            sendHeartbeat();
         }
-        InstallSnapshotReplyProto reply;
-        try {
-            getFollower().updateLastRpcSendTime(false);
-            reply = getServerRpc().installSnapshot(request);
-        } catch (IOException e) {
-            failed(run, e);
-            return;
-        }
+        notifying = true;
+        getFollower().updateLastRpcSendTime(false);
+        getServerRpc()
+                .installSnapshotAsync(newInstallSnapshotNotificationRequest(firstComparable(firstAvailable)))
+                .whenComplete((reply, failure) -> owner.execute(() -> {
+                    notifying = false;
+                    if (!isRunning()) {
+                        return;
+                    }
+                    if (failure == null) {
+                        onReply(reply);
+                    } else {
+                        failed(run, failure);
+                    }
+                    wake();
+                }));
+    }
+
+    private void onReply(InstallSnapshotReplyProto reply) {
         getFollower().updateLastRpcResponseTime();
         switch (reply.getResult()) {
             case ALREADY_INSTALLED -> probeAfter(reply.getSnapshotIndex());
@@ -629,10 +546,8 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     private void probeAfter(long checkpointIndex) {
-        synchronized (progress) {
-            progress.onSnapshotNotNeeded(checkpointIndex);
-            publishIndexes();
-        }
+        progress.onSnapshotNotNeeded(checkpointIndex);
+        publishIndexes();
         getFollower().setAttemptedToInstallSnapshot();
         if (checkpointIndex + 1 >= getRaftLog().getNextIndex()) {
             // There is no entry to send, and a joining member waits for its match index.
@@ -641,18 +556,14 @@ final class PipelinedLogAppender extends LogAppenderBase implements CoalescedHea
     }
 
     private void pollSnapshotLater() {
-        synchronized (progress) {
-            progress.onSnapshotPending(System.nanoTime());
-        }
+        progress.onSnapshotPending(System.nanoTime());
     }
 
     private void installed(long snapshotIndex) {
-        synchronized (progress) {
-            progress.onSnapshotInstalled(snapshotIndex);
-            // This also sets Ratis' match index and next index.
-            getFollower().setSnapshotIndex(snapshotIndex);
-            getFollower().setAttemptedToInstallSnapshot();
-        }
+        progress.onSnapshotInstalled(snapshotIndex);
+        // This also sets Ratis' match index and next index.
+        getFollower().setSnapshotIndex(snapshotIndex);
+        getFollower().setAttemptedToInstallSnapshot();
         getLeaderState().onFollowerCommitIndex(getFollower(), snapshotIndex);
     }
 }

@@ -1,9 +1,7 @@
 package io.raftlog.raft.transport;
 
-import java.io.DataInputStream;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.ByteBuffer;
 
 /**
  * The magic number and protocol version that begin every connection. Other protocols and versions are rejected before
@@ -17,13 +15,12 @@ final class Preamble {
 
     private Preamble() {}
 
-    static void write(OutputStream out) throws IOException {
-        out.write(ByteBuffer.allocate(Long.BYTES).putLong(MAGIC | VERSION).array());
-        out.flush();
+    static void write(FrameSocket socket) throws IOException {
+        socket.write(Unpooled.copyLong(MAGIC | VERSION));
     }
 
-    static void check(DataInputStream in) throws IOException {
-        long found = in.readLong();
+    static void check(FrameSocket socket) throws IOException {
+        long found = socket.read(unread -> unread.readableBytes() < Long.BYTES ? null : unread.readLong());
         if ((found & ~0xFFFFL) != MAGIC) {
             throw new IOException("not a raftlog node: unexpected preamble %016x".formatted(found));
         }

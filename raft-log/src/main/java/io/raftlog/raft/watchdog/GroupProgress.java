@@ -11,6 +11,7 @@ import java.util.UUID;
  * @param paused whether its state is being replaced by a seed; it applies nothing meanwhile
  * @param lastIndex last entry of its Raft log
  * @param flushedIndex last entry on disk
+ * @param step see {@link io.raftlog.eventloop.Strand#position}
  */
 public record GroupProgress(
         UUID group,
@@ -19,4 +20,5 @@ public record GroupProgress(
         long lastIndex,
         long flushedIndex,
         long commitIndex,
-        long appliedIndex) {}
+        long appliedIndex,
+        long step) {}

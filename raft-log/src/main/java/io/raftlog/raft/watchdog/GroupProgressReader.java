@@ -1,8 +1,9 @@
 package io.raftlog.raft.watchdog;
 
 import io.raftlog.raft.GroupActivity;
+import io.raftlog.raft.owner.OwnedReplica;
+import io.raftlog.raft.owner.OwnedReplicas;
 import io.raftlog.raft.ratis.RatisGroup;
-import io.raftlog.raft.workaround.ApplySignal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,6 +34,7 @@ public final class GroupProgressReader {
     static final int READS_PER_FULL_PASS = (int) GroupActivity.FULL_PASS_INTERVAL.toSeconds();
 
     private final RaftServer server;
+    private final OwnedReplicas replicas;
     private final GroupActivity activity;
     private final Predicate<UUID> closingExpected;
 
@@ -42,8 +44,10 @@ public final class GroupProgressReader {
     private long reads;
 
     /** @param closingExpected whether a group is being closed on purpose; such groups are skipped */
-    public GroupProgressReader(RaftServer server, GroupActivity activity, Predicate<UUID> closingExpected) {
+    public GroupProgressReader(
+            RaftServer server, OwnedReplicas replicas, GroupActivity activity, Predicate<UUID> closingExpected) {
         this.server = server;
+        this.replicas = replicas;
         this.activity = activity;
         this.closingExpected = closingExpected;
     }
@@ -52,8 +56,6 @@ public final class GroupProgressReader {
      * Returns the progress of groups that are open or were closed unexpectedly. A group is included while it is busy or
      * has unfinished work, after each change of its log or leadership, and in each full pass.
      *
-     * <p>Also acquires the lock of each running replica, to detect a
-     * deadlock: this method then hangs, which the watchdog's supervisor thread notices.
      *
      * @param onGroupChecked called once per group
      */
@@ -89,6 +91,7 @@ public final class GroupProgressReader {
 
     private static boolean isUnfinished(GroupProgress group) {
         return group.closed()
+                || group.step() >= 0
                 || group.flushedIndex() < group.lastIndex()
                 || group.appliedIndex() < Math.max(group.commitIndex(), group.lastIndex());
     }
@@ -101,20 +104,9 @@ public final class GroupProgressReader {
             if (RatisGroup.wasRemoved(server, division)) {
                 return Optional.empty();
             }
-            return Optional.of(new GroupProgress(id.getUuid(), true, false, -1, -1, -1, -1));
+            return Optional.of(new GroupProgress(id.getUuid(), true, false, -1, -1, -1, -1, -1));
         }
         return state.isRunning() ? Optional.of(of(id.getUuid(), division)) : Optional.empty();
-    }
-
-    /**
-     * Blocks until the replica's lock is free. Skips a paused replica, which holds its lock while it installs a seed.
-     */
-    private static void probeLock(RaftServer.Division division, boolean paused) {
-        if (!paused) {
-            synchronized (division) {
-                return;
-            }
-        }
     }
 
     private GroupProgress of(UUID group, RaftServer.Division division) {
@@ -125,13 +117,10 @@ public final class GroupProgressReader {
         long flushed = log.getFlushIndex();
         TermIndex last = log.getLastEntryTermIndex();
         boolean paused = division.getStateMachine().getLifeCycleState().isPausingOrPaused();
-        probeLock(division, paused);
-        GroupProgress before = unfinished.get(group);
-        if (before != null && before.appliedIndex() == applied && applied < committed) {
-            // The apply thread does not poll, so a lost signal would stall it.
-            ApplySignal.wake(division);
-        }
+        long step = replicas.find(division.getMemberId().getGroupId())
+                .map(OwnedReplica::position)
+                .orElse(-1L);
         return new GroupProgress(
-                group, false, paused, last == null ? -1 : last.getIndex(), flushed, committed, applied);
+                group, false, paused, last == null ? -1 : last.getIndex(), flushed, committed, applied, step);
     }
 }

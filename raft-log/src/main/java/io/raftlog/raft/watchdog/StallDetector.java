@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class StallDetector {
     /** The kinds of pending work that can stall. */
     private enum Work {
+        STEP("the replica has steps to run, and none ends"),
         WRITE("entries are in the Raft log's queue, and none reaches the disk"),
         APPLY("entries are committed, and none is applied");
 
@@ -82,6 +83,15 @@ final class StallDetector {
                     stall = Optional.of(new Stall(progress.group(), "a group was closed unexpectedly", null));
                 }
                 continue;
+            }
+            int stuck = progress.step() >= 0 && !progress.paused()
+                    ? stalledFor(new Task(progress.group(), Work.STEP), progress.step(), allowed, seen)
+                    : 0;
+            if (stuck > 0) {
+                stall = Optional.of(new Stall(
+                        progress.group(),
+                        Work.STEP.stalled + " for " + stuck + " s",
+                        later -> later.step() == progress.step()));
             }
             Task write = new Task(progress.group(), Work.WRITE);
             Task apply = new Task(progress.group(), Work.APPLY);

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs a close operation with a timeout, because closing may hang.
  *
- * <p>Defect: closing a replica waits for its threads without a timeout, so one stuck group would keep the node from stopping.
+ * <p>Defect: closing a replica waits for its state machine without a timeout, so one stuck group would keep the node from stopping.
  * Ratis 3.3.1 · Upstream: RATIS-2733 bounds only the wait for executors · Test: {@code BoundedCloseTest}
  */
 public record BoundedClose(Duration timeout) {

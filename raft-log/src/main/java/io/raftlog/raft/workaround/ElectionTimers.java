@@ -9,9 +9,7 @@ import org.apache.ratis.server.impl.RaftServerImpl;
  * Reads and resets Ratis' election timers, whose threads {@code RatisChanges} removes.
  *
  * <p>Defects: each timer starts its election by itself, so nothing limits how many run. Thousands take so long that they
- * time out and are retried forever. A listener that becomes a voter holds its lock and waits for its timer's thread, which
- * may wait for the same lock. No public method resets a timer. Ratis 3.3.1 · Upstream: the deadlock is caused by
- * RATIS-2378, no fix found · Test: {@code QuietThreadsTest}, {@code PromotedListenerTest}
+ * time out and are retried forever. No public method resets a timer. Ratis 3.3.1 · Upstream: none found · Test: {@code QuietThreadsTest}
  *
  * <p>Thread-safe.
  */
@@ -31,7 +29,7 @@ public final class ElectionTimers {
      * the replica is not a follower, or is writing an append or installing a seed.
      */
     public static long overdueMs(RaftServer.Division replica) {
-        // A seed is installed under the replica's lock, for which an election would wait.
+        // A seed is installed in one step, for which an election would wait.
         boolean follows = replica.getInfo().isFollower()
                 && replica.getStateMachine().getLifeCycleState().isRunning();
         return timerOf(replica)

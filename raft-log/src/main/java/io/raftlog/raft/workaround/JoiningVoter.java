@@ -12,7 +12,7 @@ import org.apache.ratis.util.LifeCycle;
  * at which it has appended the final configuration. So if the leader steps down before it has sent that entry, a group of two never
  * elects another. Ratis 3.3.1 · Upstream: RATIS-1912 mends only the joint phase · Test: {@code JoiningVoterTest}
  *
- * <p>Thread-safe.
+ * <p>Confined to the replica's strand.
  */
 public final class JoiningVoter {
     private static final String REASON = "its configuration names it as a voter";
@@ -25,16 +25,14 @@ public final class JoiningVoter {
         if (!replica.getInfo().isListener() && replica.getInfo().getLifeCycleState() != LifeCycle.State.STARTING) {
             return;
         }
-        synchronized (replica) {
-            if (!RatisCandidate.hasVote(replica)) {
-                return;
-            }
-            var server = (RaftServerImpl) replica;
-            if (replica.getInfo().isListener()) {
-                server.setRole(RaftPeerRole.FOLLOWER, REASON);
-            } else if (server.lifeCycle.compareAndTransition(LifeCycle.State.STARTING, LifeCycle.State.RUNNING)) {
-                server.getRole().startFollowerState(server, REASON);
-            }
+        if (!RatisCandidate.hasVote(replica)) {
+            return;
+        }
+        var server = (RaftServerImpl) replica;
+        if (replica.getInfo().isListener()) {
+            server.setRole(RaftPeerRole.FOLLOWER, REASON);
+        } else if (server.lifeCycle.compareAndTransition(LifeCycle.State.STARTING, LifeCycle.State.RUNNING)) {
+            server.getRole().startFollowerState(server, REASON);
         }
     }
 }

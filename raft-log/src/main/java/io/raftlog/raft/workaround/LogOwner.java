@@ -2,6 +2,7 @@ package io.raftlog.raft.workaround;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
@@ -31,14 +32,17 @@ public interface LogOwner {
     /**
      * Gives a replica another Raft log. Call this while its state machine is initialized: Ratis creates and opens the log
      * when it is first needed.
+     *
+     * @param steps runs the steps of the replica
      */
-    static void replaceLog(RaftServer.Division replica, Function<LogOwner, RaftLog> factory) {
+    static void replaceLog(RaftServer.Division replica, Executor steps, Function<LogOwner, RaftLog> factory) {
         var server = (RaftServerImpl) replica;
         var owner = new LogOwner() {
             @Override
             public void flushed() {
-                if (DirectCommit.mayCommitAfterFlush(replica)) {
-                    server.submitUpdateCommitEvent();
+                // A replica that is elected after this check flushes its first entry later.
+                if (replica.getInfo().isLeader()) {
+                    steps.execute(server::submitUpdateCommitEvent);
                 }
             }
 

@@ -4,14 +4,14 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.impl.RaftServerImpl;
 
 /**
- * Starts an election at once, by calling the same method as Ratis' election timer, under the same lock. Ratis still
+ * Starts an election at once, by calling the same method as Ratis' election timer. Ratis still
  * handles terms, votes and the comparison of logs.
  *
  * <p>Defect: the only public way to start an election is a request from the leader, which Ratis refuses if the log is
  * empty or the last election had no winner.
  * Ratis 3.3.1 · Upstream: none found · Test: {@code LeaderlessGroupTest}
  *
- * <p>Thread-safe.
+ * <p>Only a step of the replica may start an election.
  */
 public final class RatisCandidate {
     private RatisCandidate() {}
@@ -21,9 +21,7 @@ public final class RatisCandidate {
      * Returns whether the election was started.
      */
     public static boolean startElection(RaftServer.Division division) {
-        synchronized (division) {
-            return isRunningFollower(division) && hasVote(division) && change(division, true);
-        }
+        return isRunningFollower(division) && hasVote(division) && change(division, true);
     }
 
     /**
@@ -32,11 +30,9 @@ public final class RatisCandidate {
      * expired closes itself instead.
      */
     public static boolean startElectionIfLeaderless(RaftServer.Division division) {
-        synchronized (division) {
-            boolean due = ElectionTimers.overdueMs(division) >= 0
-                    || (division.getInfo().getLeaderId() == null && hasVote(division));
-            return due && isRunningFollower(division) && change(division, false);
-        }
+        boolean due = ElectionTimers.overdueMs(division) >= 0
+                || (division.getInfo().getLeaderId() == null && hasVote(division));
+        return due && isRunningFollower(division) && change(division, false);
     }
 
     private static boolean isRunningFollower(RaftServer.Division division) {

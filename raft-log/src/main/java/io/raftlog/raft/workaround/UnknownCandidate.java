@@ -2,7 +2,6 @@ package io.raftlog.raft.workaround;
 
 import java.io.IOException;
 import java.util.Collection;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -22,7 +21,7 @@ import org.apache.ratis.util.LifeCycle;
  * whose log is behind. So the two elect no leader, although they are a majority of the new configuration.
  * Ratis 3.3.1 · Upstream: related to RATIS-1912 · Test: {@code JoiningVoterTest}
  *
- * <p>Thread-safe.
+ * <p>Confined to the replica's strand.
  */
 public final class UnknownCandidate {
     private static final String REASON = "it votes for a member of a later configuration";
@@ -42,27 +41,19 @@ public final class UnknownCandidate {
         }
         RequestVoteReplyProto.Builder vote = reply.toBuilder()
                 .setServerReply(reply.getServerReply().toBuilder().setSuccess(true));
-        CompletableFuture<?> roleChanged;
-        synchronized (replica) {
-            var server = (RaftServerImpl) replica;
-            ServerState state = server.getState();
-            if (!mayVote(replica.getInfo(), request) || !isBehind(state, request)) {
-                return reply;
-            }
-            if (request.getPreVote()) {
-                return vote.build();
-            }
-            roleChanged = server.changeToFollower(
-                    request.getCandidateTerm(),
-                    /* force= */ true,
-                    /* allowListener= */ false,
-                    REASON,
-                    new AtomicBoolean());
-            state.grantVote(candidate);
-            state.persistMetadata();
+
+        var server = (RaftServerImpl) replica;
+        ServerState state = server.getState();
+        if (!mayVote(replica.getInfo(), request) || !isBehind(state, request)) {
+            return reply;
         }
-        // The replica's own election needs the lock to end.
-        roleChanged.join();
+        if (request.getPreVote()) {
+            return vote.build();
+        }
+        var _ = server.changeToFollower(
+                request.getCandidateTerm(), /* force= */ true, /* allowListener= */ false, REASON, new AtomicBoolean());
+        state.grantVote(candidate);
+        state.persistMetadata();
         return vote.setTerm(request.getCandidateTerm()).build();
     }
 

@@ -1,12 +1,8 @@
 package io.raftlog.broker.listener.grpc;
 
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.raftlog.eventloop.EventLoops;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -16,20 +12,16 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <p>Thread-safe.
  */
 final class CallThreads implements Executor {
-    private final EventLoopGroup network = new MultiThreadIoEventLoopGroup(
-            new DefaultThreadFactory("raftlog-network", true), NioIoHandler.newFactory());
+    private final EventLoops loops;
     private final Executor executor;
 
     /** One for each unfinished callback, and one for the server. */
     private final AtomicInteger references = new AtomicInteger(1);
 
     /** @param executor runs the callbacks */
-    CallThreads(Executor executor) {
+    CallThreads(EventLoops loops, Executor executor) {
+        this.loops = loops.retain();
         this.executor = executor;
-    }
-
-    EventLoopGroup network() {
-        return network;
     }
 
     @Override
@@ -52,7 +44,7 @@ final class CallThreads implements Executor {
     /** Call it once, when the server has terminated. */
     void release() {
         if (references.decrementAndGet() == 0) {
-            network.shutdownGracefully(0, GrpcListener.SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            loops.release();
         }
     }
 }

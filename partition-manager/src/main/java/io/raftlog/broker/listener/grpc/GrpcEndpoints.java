@@ -57,6 +57,11 @@ import org.slf4j.LoggerFactory;
 final class GrpcEndpoints {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcEndpoints.class);
     private static final String ERROR_FIELD = "error";
+    /** The methods whose handlers hand all slow work to other threads. */
+    private static final Set<String> LOOP_METHODS = Set.of(
+            BrokerGrpc.getProduceMethod().getFullMethodName(),
+            BrokerGrpc.getFetchMethod().getFullMethodName());
+
     private static final Set<String> DATA_METHODS = Set.of(
             BrokerGrpc.getProduceMethod().getFullMethodName(),
             BrokerGrpc.getFetchMethod().getFullMethodName(),
@@ -133,11 +138,14 @@ final class GrpcEndpoints {
     }
 
     /**
-     * Returns the executor of a call. Produce streams and fetches use all threads. All other calls run one at a time
-     * per user or address. A small request can be expensive to answer, so a flood of such requests would otherwise fill
-     * the thread pool's queue.
+     * Returns the executor of a call. Produce streams and fetches stay on their event loop, and the fetches of queues use all threads. All
+     * other calls run one at a time per user or address. A small request can be expensive to answer, so a flood of such requests would
+     * otherwise fill the thread pool's queue.
      */
     Executor executorOf(ServerCall<?, ?> call) {
+        if (LOOP_METHODS.contains(call.getMethodDescriptor().getFullMethodName())) {
+            return Runnable::run;
+        }
         return DATA_METHODS.contains(call.getMethodDescriptor().getFullMethodName())
                 ? turns.executor()
                 : CallLogin.caller().map(this::executorOf).orElse(turns.executor());

@@ -10,10 +10,11 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
 import io.raftlog.broker.api.Api;
-import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.broker.listener.network.HeaderLogin;
 import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.budget.NodeBudgets;
+import io.raftlog.eventloop.BoundedAcceptor;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.record.RecordBatch;
 import java.io.IOException;
@@ -53,7 +54,7 @@ public final class GrpcListener implements AutoCloseable {
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(30);
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration MIN_CLIENT_KEEP_ALIVE = Duration.ofSeconds(5);
-    static final Duration SHUTDOWN_TIMEOUT = Duration.ofMillis(500);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMillis(500);
 
     private final Server server;
     private final NodeAddress listen;
@@ -70,7 +71,8 @@ public final class GrpcListener implements AutoCloseable {
      * Starts the server.
      *
      * @param services serve clients; each of their requests passes the {@link Api}
-     * @param executor runs the handlers
+     * @param loops serve the connections, the produce streams and the fetches
+     * @param executor runs the other handlers
      * @param maxIdle a connection without any call is closed after this time; an open produce stream is a call
      * @param addresses finds a node's address on a named listener; empty for the default listener
      * @throws IOException if the address cannot be bound
@@ -79,6 +81,7 @@ public final class GrpcListener implements AutoCloseable {
             NodeAddress listen,
             String clusterId,
             ClientServices services,
+            EventLoops loops,
             Executor executor,
             NodeBudgets budgets,
             Duration maxIdle,
@@ -87,14 +90,14 @@ public final class GrpcListener implements AutoCloseable {
             Optional<IntFunction<Optional<NodeAddress>>> addresses)
             throws IOException {
         CallerErrorLogFilter.install();
-        var threads = new CallThreads(executor);
+        var threads = new CallThreads(loops, executor);
         GrpcEndpoints endpoints = services.bind(threads);
         List<ServerServiceDefinition> all = endpoints.services().stream()
                 .map(service -> MessageGuard.around(service, services.api()))
                 .toList();
         var limits = new CallLimits(budgets, services.api().quotas(), all, CALL_TIMEOUT, tls, logins);
         try {
-            NettyServerBuilder builder = limits.install(builder(listen, threads, threads.network()));
+            NettyServerBuilder builder = limits.install(builder(listen, loops.data()));
             addresses.map(ListenerAddresses::new).ifPresent(builder::intercept);
             builder.intercept(new ClusterIdInterceptor(clusterId));
             Server server = CallLogin.install(builder)
@@ -114,14 +117,15 @@ public final class GrpcListener implements AutoCloseable {
         }
     }
 
-    private static NettyServerBuilder builder(NodeAddress listen, Executor executor, EventLoopGroup network) {
+    private static NettyServerBuilder builder(NodeAddress listen, EventLoopGroup network) {
         return NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
                 // Refuse gRPC compression: records are compressed already, and a compressed request could expand a
                 // thousandfold.
                 .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false))
                 .bossEventLoopGroup(BoundedAcceptor.newEventLoop(network))
                 .workerEventLoopGroup(network)
-                .executor(executor)
+                // This executor only finds a call's method, and its own executor.
+                .executor(Runnable::run)
                 .maxInboundMessageSize(MAX_REQUEST_BYTES)
                 .maxInboundMetadataSize(MAX_METADATA_BYTES)
                 .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)

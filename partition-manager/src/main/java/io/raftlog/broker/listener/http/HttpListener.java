@@ -5,7 +5,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.broker.listener.network.HeaderLogin;
 import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.listener.network.Transport;
@@ -15,6 +14,7 @@ import io.raftlog.broker.runtime.RequestException;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.common.DaemonThreads;
 import io.raftlog.common.Futures;
+import io.raftlog.eventloop.BoundedAcceptor;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.protocol.Refusal;
 import java.io.IOException;
@@ -110,10 +110,15 @@ public final class HttpListener implements AutoCloseable {
 
     private HttpListener(NodeAddress listen, NodeBudgets budgets, ServerTls tls) throws IOException {
         this.listen = listen;
-        this.server = BoundedAcceptor.bind(listen, network, budgets.httpConnections(), (connection, slot) -> {
-            HttpConnection.addTo(connection, slot, budgets.responses(), new Requests());
-            tls.addTo(connection, ServerTls.Protocol.HTTP);
-        });
+        try {
+            this.server = BoundedAcceptor.bind(listen, network, budgets.httpConnections(), (connection, slot) -> {
+                HttpConnection.addTo(connection, slot, budgets.responses(), new Requests());
+                tls.addTo(connection, ServerTls.Protocol.HTTP);
+            });
+        } catch (IOException e) {
+            network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            throw e;
+        }
     }
 
     /** @throws IOException if the address cannot be bound */

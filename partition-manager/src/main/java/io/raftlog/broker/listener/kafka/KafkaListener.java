@@ -1,17 +1,17 @@
 package io.raftlog.broker.listener.kafka;
 
 import io.netty.channel.Channel;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.stream.ChunkedWriteHandler;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.GlobalEventExecutor;
 import io.raftlog.broker.access.Caller;
-import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.login.Logins;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.common.ThrottledLog;
+import io.raftlog.eventloop.BoundedAcceptor;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -29,25 +29,27 @@ import org.slf4j.LoggerFactory;
 public final class KafkaListener implements AutoCloseable {
     private final Channel server;
     private final NodeAddress listen;
-    private final EventLoopGroup network;
+    private final ChannelGroup connections;
     private final FetchRequests fetches;
 
-    private KafkaListener(Channel server, NodeAddress listen, EventLoopGroup network, FetchRequests fetches) {
+    private KafkaListener(Channel server, NodeAddress listen, ChannelGroup connections, FetchRequests fetches) {
         this.fetches = fetches;
         this.server = server;
         this.listen = listen;
-        this.network = network;
+        this.connections = connections;
     }
 
     /**
      * Starts the listener.
      *
+     * @param loops serve the connections, and must outlast the listener
      * @param clock the cluster time
      * @param logins empty for a listener with {@code security=off}
      * @throws IOException if the address cannot be bound
      */
     public static KafkaListener start(
             NodeAddress listen,
+            EventLoops loops,
             InstantSource clock,
             NodeBudgets budgets,
             ServerTls tls,
@@ -60,8 +62,7 @@ public final class KafkaListener implements AutoCloseable {
         Duration maxIdle = backend.config().limits().maxIdle();
         var faults = new ThrottledLog(LoggerFactory.getLogger(KafkaConnection.class)::warn, System::nanoTime);
         ResumeQueue resumeQueue = new ResumeQueue();
-        EventLoopGroup network = new MultiThreadIoEventLoopGroup(
-                new DefaultThreadFactory("raftlog-kafka", true), NioIoHandler.newFactory());
+        var connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
         LoginPhase.Successor serve = (connection, slot, caller, sasl) -> {
             if (caller.encrypted()) {
                 connection.pipeline().addLast(new ChunkedWriteHandler());
@@ -84,7 +85,8 @@ public final class KafkaListener implements AutoCloseable {
         };
         Optional<LoginPhase.Port> secured = logins.map(checks ->
                 new LoginPhase.Port(backend.listener(), checks, apis, maxIdle, InstantSource.system(), serve));
-        Channel server = BoundedAcceptor.bind(listen, network, budgets.kafkaConnections(), (connection, slot) -> {
+        Channel server = BoundedAcceptor.bind(listen, loops.data(), budgets.kafkaConnections(), (connection, slot) -> {
+            connections.add(connection);
             if (secured.isPresent() && secured.get().logins().isInUse()) {
                 connection.pipeline().addLast(new LoginPhase(secured.get(), slot));
                 tls.addTo(connection, ServerTls.Protocol.KAFKA);
@@ -93,7 +95,7 @@ public final class KafkaListener implements AutoCloseable {
                 serve.takeOver(connection, slot, Caller.anonymous(slot.address(), id, backend.listener(), false), null);
             }
         });
-        return new KafkaListener(server, listen, network, fetches);
+        return new KafkaListener(server, listen, connections, fetches);
     }
 
     /** The estimated heap of this listener's fetch sessions. */
@@ -142,7 +144,8 @@ public final class KafkaListener implements AutoCloseable {
 
     @Override
     public void close() {
-        server.close().syncUninterruptibly();
-        network.shutdownGracefully(0, 200, TimeUnit.MILLISECONDS).syncUninterruptibly();
+        BoundedAcceptor.close(server);
+        connections.forEach(BoundedAcceptor::abort);
+        connections.newCloseFuture().awaitUninterruptibly(1, TimeUnit.SECONDS);
     }
 }

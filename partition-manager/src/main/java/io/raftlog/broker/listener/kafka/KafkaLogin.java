@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.netty.channel.Channel;
 import io.raftlog.broker.access.Caller;
-import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.broker.login.Logins;
 import io.raftlog.broker.login.Rejection;
 import io.raftlog.broker.login.ScramChallenge;
 import io.raftlog.broker.login.Session;
 import io.raftlog.broker.runtime.RequestException;
+import io.raftlog.eventloop.BoundedAcceptor;
 import io.raftlog.model.ScramMechanism;
 import io.raftlog.protocol.ErrorCode;
 import io.raftlog.protocol.Names;

@@ -5,6 +5,7 @@ import io.raftlog.broker.runtime.KeyedExecutor;
 import io.raftlog.budget.SlotPool;
 import io.raftlog.budget.SlotPool.Slot;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.eventloop.BoundedAcceptor;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;

@@ -10,6 +10,7 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
 import io.raftlog.broker.login.Rejection;
 import io.raftlog.common.Throwables;
+import io.raftlog.eventloop.BoundedAcceptor;
 import io.raftlog.protocol.Names;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;

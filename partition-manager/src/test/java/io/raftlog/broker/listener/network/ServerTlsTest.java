@@ -13,6 +13,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.handler.ssl.SslProvider;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.budget.SlotPool;
+import io.raftlog.eventloop.BoundedAcceptor;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.tier.Slow;
 import io.raftlog.tls.CertifiedKey;

@@ -17,7 +17,7 @@ sealed interface Change {
     /** Makes a field public, and lets other classes replace its value. */
     record Assignable(String type, String field) implements Change {}
 
-    /** A change to the code of a method. */
+    /** A change to the code of a method. It names a called method alone, or after the internal name of its class and a dot. */
     sealed interface OfCode extends Change {
         Method method();
 

@@ -148,7 +148,8 @@ final class Patcher {
     }
 
     private static boolean calls(CodeElement element, String name) {
-        return element instanceof InvokeInstruction call && call.name().equalsString(name);
+        return element instanceof InvokeInstruction call
+                && (call.name().equalsString(name) || (call.owner().asInternalName() + "." + call.name()).equals(name));
     }
 
     /** Covers the instructions, and the members and constants that they name, but not line numbers or positions in the constant pool. */

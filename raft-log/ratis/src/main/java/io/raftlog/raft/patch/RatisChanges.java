@@ -19,6 +19,8 @@ final class RatisChanges {
     private static final String SERVER = IMPL + "RaftServerImpl";
     private static final String STATE = IMPL + "ServerState";
     private static final String LEADER = IMPL + "LeaderStateImpl";
+    private static final String ELECTION = IMPL + "LeaderElection";
+    private static final String UPDATER = IMPL + "StateMachineUpdater";
     private static final String TIMER = IMPL + "FollowerState";
     private static final String TERM_INDEX = RATIS + "server/protocol/TermIndex";
 
@@ -29,6 +31,26 @@ final class RatisChanges {
     private static final List<Change> NO_TIMER_THREAD = List.of(
             new Redirect(new Method(IMPL + "RoleInfo", "startFollowerState", 0xFCB0546D), "start", "runNow"),
             new Omit(new Method(TIMER, "run", 0x2C74C8BD), "runImpl"));
+
+    /** An election and its vote requests are steps of their replica's {@link Scheduler}. */
+    private static final List<Change> NO_ELECTION_THREADS = List.of(
+            new Redirect(new Method(ELECTION, "<init>", 0x2E701803), "build", "scheduledElection"),
+            new Redirect(
+                    new Method(ELECTION + "$Executor", "<init>", 0x7F1C58FF),
+                    "newFixedThreadPool",
+                    "scheduledVoteRequests"),
+            new Redirect(new Method(ELECTION + "$Executor", "poll", 0x87D2C95E), "poll", "pollVote"));
+
+    /** So are a leader's events. A leader that has left its group closes at once, because it could send nothing while it sleeps. */
+    private static final List<Change> NO_LEADER_THREAD = List.of(
+            new Redirect(new Method(LEADER, "start", 0xA4DF2FC4), LEADER + "$EventProcessor.start", "startLeader"),
+            new Omit(new Method(LEADER + "$EventQueue", "submit", 0x827994F3), "contains"),
+            new Redirect(new Method(LEADER + "$EventQueue", "submit", 0x827994F3), "put", "submitLeaderEvent"),
+            new Omit(new Method(LEADER, "checkAndUpdateConfiguration", 0x8AB096BC), "sleep"));
+
+    /** The signal that would wake the apply thread queues a step instead; see {@code Applier}. */
+    private static final List<Change> NO_APPLY_THREAD =
+            List.of(new Omit(new Method(UPDATER, "start", 0xA88915CE), "start"));
 
     /** raftlog gives each proposal a new call id, and each read a heartbeat round. So no entry of these caches is ever used. */
     private static final List<Change> NO_REQUEST_CACHES = List.of(
@@ -59,7 +81,7 @@ final class RatisChanges {
             .<Change>map(check -> new Omit(new Method(RATIS + "util/ResourceSemaphore", "release", 0x1FAEA41E), check))
             .toList();
 
-    /** What the package {@code io.raftlog.raft.workaround} uses. */
+    /** What the packages {@code io.raftlog.raft.owner} and {@code io.raftlog.raft.workaround} use. */
     private static final List<Change> VISIBILITY = List.of(
             open(
                     SERVER,
@@ -67,34 +89,34 @@ final class RatisChanges {
                     "changeToFollower",
                     "getRole",
                     "getState",
-                    "getTransferLeadership",
                     "isRunning",
                     "lifeCycle",
                     "notifyTruncatedLogEntry",
                     "setRole",
-                    "submitUpdateCommitEvent"),
+                    "startComplete",
+                    "submitUpdateCommitEvent",
+                    "transferLeadershipAsync"),
             new Assignable(SERVER, "serverExecutor"),
             open(STATE, "getLastEntry", "grantVote", "persistMetadata", "setRaftConf", "stateMachineUpdater"),
             new Assignable(STATE, "log"),
             new Assignable(STATE, "raftStorage"),
-            open(
-                    IMPL + "RoleInfo",
-                    "getFollowerState",
-                    "leaderElection",
-                    "setLeaderElectionPause",
-                    "startFollowerState"),
-            open(LEADER, "isRunning", "updateCommit"),
+            open(IMPL + "RoleInfo", "getFollowerState", "getLeaderState", "leaderElection", "startFollowerState"),
+            open(LEADER, "checkLeadership", "checkStaging", "inStagingState", "isRunning", "prepare"),
+            open(LEADER + "$StateUpdateEvent", "execute", "type"),
+            open(LEADER + "$StateUpdateEvent$Type"),
             open(TIMER, "getLastRpcTime", "getOutstandingOp", "updateLastRpcTime"),
             open(TIMER + "$UpdateType"),
-            open(IMPL + "LeaderElection", "server"),
-            open(IMPL + "LeaderElection$ServerInterface"),
-            open(IMPL + "StateMachineUpdater", "notifyUpdater"),
-            new Assignable(IMPL + "StateMachineUpdater", "awaitForSignal"),
-            open(IMPL + "TransferLeadership", "onFollowerAppendEntriesReply"),
+            open(ELECTION, "stopped"),
+            open(UPDATER, "applyLog", "getLastAppliedIndex", "reload", "state", "stop", "stopIndex"),
+            open(UPDATER + "$State"),
+            new Assignable(UPDATER, "awaitForSignal"),
             open(RATIS + "server/storage/RaftStorageImpl", "<init>"));
 
     static final List<Change> ALL = Stream.of(
                     NO_TIMER_THREAD,
+                    NO_ELECTION_THREADS,
+                    NO_LEADER_THREAD,
+                    NO_APPLY_THREAD,
                     NO_REQUEST_CACHES,
                     NO_INTERNED_POSITIONS,
                     RARE_COMMIT_INFOS,

@@ -5,12 +5,12 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.raftlog.broker.listener.network.BoundedAcceptor;
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.SlotPool;
 import io.raftlog.client.ClientConfig;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.eventloop.BoundedAcceptor;
 import io.raftlog.model.NodeAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -102,11 +102,16 @@ public final class WebServer implements AutoCloseable {
         var site = new Exchange.Site(settings, sections, sessions, failedLogins, new Guard(settings.hosts()));
         var slots = new SlotPool("connections of the console", MAX_CONNECTIONS, Integer.MAX_VALUE, System::nanoTime);
         var memory = new MemoryPool(BUFFER_BYTES);
-        this.server = BoundedAcceptor.bind(
-                settings.listen(),
-                network,
-                slots,
-                (connection, slot) -> WebConnection.addTo(connection, slot, memory, threads, site));
+        try {
+            this.server = BoundedAcceptor.bind(
+                    settings.listen(),
+                    network,
+                    slots,
+                    (connection, slot) -> WebConnection.addTo(connection, slot, memory, threads, site));
+        } catch (IOException e) {
+            network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            throw e;
+        }
         timer.scheduleWithFixedDelay(sessions::endIdle, 1, 1, TimeUnit.MINUTES);
     }
 

@@ -1,4 +1,4 @@
-package io.raftlog.raft.workaround;
+package io.raftlog.raft.transport;
 
 import java.util.Collection;
 import java.util.Set;
@@ -9,14 +9,12 @@ import org.apache.ratis.server.RaftServer;
 /**
  * Checks whether this replica and a set of other members form a quorum. During joint consensus, they must be a majority
  * of both the old and the new voters.
- *
- * <p>Part of {@link GrantedVotes}.
  */
-public final class Quorum {
+final class Quorum {
     private Quorum() {}
 
     /** @param others the other members that agree; non-voters are ignored */
-    public static boolean isReached(RaftServer.Division division, Set<RaftPeerId> others) {
+    static boolean isReached(RaftServer.Division division, Set<RaftPeerId> others) {
         var members = division.getRaftConf();
         return isReached(division, others, members.getCurrentPeers())
                 && (members.getPreviousPeers().isEmpty() || isReached(division, others, members.getPreviousPeers()));

@@ -1,4 +1,4 @@
-package io.raftlog.broker.listener.network;
+package io.raftlog.eventloop;
 
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -72,14 +72,15 @@ public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
     /**
      * Binds a {@link #newChannel}.
      *
-     * @throws IOException if the address cannot be bound; {@code network} is then shut down
+     * @throws IOException if the address cannot be bound
      */
     public static Channel bind(
             NodeAddress listen, EventLoopGroup network, SlotPool slots, BiConsumer<Channel, Slot> setUp)
             throws IOException {
+        EventLoopGroup acceptor = newEventLoop(network);
         try {
             return new ServerBootstrap()
-                    .group(newEventLoop(network), network)
+                    .group(acceptor, network)
                     .channelFactory(() -> newChannel(slots, setUp))
                     .childOption(ChannelOption.TCP_NODELAY, true)
                     .childHandler(new ChannelInitializer<>() {
@@ -90,9 +91,14 @@ public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
                     .syncUninterruptibly()
                     .channel();
         } catch (Throwable e) { // Netty throws the IOException without declaring it.
-            network.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            acceptor.shutdownGracefully(0, 0, TimeUnit.SECONDS);
             throw e instanceof IOException io ? io : new IOException("cannot listen on " + listen, e);
         }
+    }
+
+    /** Closes a channel of {@link #bind}, and waits until its port is free. The selector holds the socket open until its loop has ended. */
+    public static void close(Channel server) {
+        server.eventLoop().shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly();
     }
 
     /**

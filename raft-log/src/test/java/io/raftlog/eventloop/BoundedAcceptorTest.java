@@ -1,4 +1,4 @@
-package io.raftlog.broker.listener.network;
+package io.raftlog.eventloop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
