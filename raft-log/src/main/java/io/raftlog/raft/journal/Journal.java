@@ -73,6 +73,9 @@ public final class Journal implements AutoCloseable {
         /** The file's length, which includes preallocated zeros and the records of an earlier pass. */
         long size;
 
+        /** Whether the file is deleted once it is released. Used only by the writer. */
+        boolean expired;
+
         JournalFile(Path path) {
             this.path = path;
         }
@@ -98,6 +101,9 @@ public final class Journal implements AutoCloseable {
 
     @GuardedBy("this")
     private boolean writing;
+
+    @GuardedBy("this")
+    private boolean expiryDue;
 
     /** The index of the active file. Used only by the writer, as is {@link #release}. */
     private int active;
@@ -128,6 +134,15 @@ public final class Journal implements AutoCloseable {
         return true;
     }
 
+    /**
+     * Makes the journal release and delete its files, as far as it can now. A record is gone after the second call, unless a release takes
+     * that long. A quiet journal would otherwise keep the copies of deleted records for ever. Does not block.
+     */
+    public synchronized void expire() {
+        expiryDue = !stopped;
+        scheduleWriter();
+    }
+
     /** About the size of the next batch. */
     public synchronized long queuedBytes() {
         return queuedBytes;
@@ -140,13 +155,14 @@ public final class Journal implements AutoCloseable {
 
     @GuardedBy("this")
     private void scheduleWriter() {
-        if (!writing && !queue.isEmpty()) {
+        if (!writing && (expiryDue || !queue.isEmpty())) {
             writing = true;
             threads.writer().execute(this::writeNextBatch);
         }
     }
 
     private void writeNextBatch() {
+        boolean expires = takeExpiry();
         List<Append> batch = takeBatch();
         try {
             synchronized (haltLock) {
@@ -154,13 +170,31 @@ public final class Journal implements AutoCloseable {
                     throw new IOException("the journal has failed or is closed");
                 }
             }
-            write(batch);
+            if (expires) {
+                expireFiles();
+            }
+            if (!batch.isEmpty()) {
+                write(batch);
+            }
         } catch (Throwable e) {
             fail(e, batch);
         }
         synchronized (this) {
             writing = false;
             scheduleWriter();
+        }
+    }
+
+    private synchronized boolean takeExpiry() {
+        boolean due = expiryDue;
+        expiryDue = false;
+        return due;
+    }
+
+    private void expireFiles() {
+        files.forEach(each -> each.expired = each.file != null);
+        if (files.stream().anyMatch(each -> each.expired) && isReleased()) {
+            changeFiles();
         }
     }
 
@@ -196,13 +230,35 @@ public final class Journal implements AutoCloseable {
 
     /** Returns the file for the next batch. Changes files if the active one is full and the other one is released. */
     private JournalFile activeFile() {
-        JournalFile full = files.get(active);
-        if (full.position >= fileBytes && isReleased()) {
-            release = release(full);
-            active = 1 - active;
-            files.get(active).position = 0;
+        if (files.get(active).position >= fileBytes && isReleased()) {
+            changeFiles();
         }
         return files.get(active);
+    }
+
+    private void changeFiles() {
+        JournalFile full = files.get(active);
+        release = release(full);
+        if (full.expired) {
+            full.expired = false;
+            release = release.thenRunAsync(() -> delete(full), threads.saves());
+        }
+        active = 1 - active;
+        files.get(active).position = 0;
+    }
+
+    private void delete(JournalFile released) {
+        try (DiskFile file = released.file) {
+            if (file != null && !stopped) {
+                released.file = null;
+                released.size = 0;
+                disk.delete(released.path);
+                disk.syncDirectory(directory);
+            }
+        } catch (IOException e) {
+            fail(e, List.of());
+            throw new CompletionException(e);
+        }
     }
 
     private boolean isReleased() {

@@ -24,6 +24,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.jspecify.annotations.Nullable;
+import java.util.concurrent.Future;
 
 /**
  * The two journals of a node, and their threads. All partitions share one. The metadata group has its own, so that its
@@ -49,6 +50,9 @@ public final class Journals implements AutoCloseable {
 
     private static final int SAVE_THREADS = 4;
 
+    /** A record stays in the journal for at most twice this time. Each expiry saves the logs that were written since the last one. */
+    private static final long EXPIRY_INTERVAL_MINUTES = 30;
+
     /** A larger batch is written by the journal's thread. */
     private static final long MAX_BYTES_ON_LOOP = 256 << 10;
 
@@ -73,6 +77,7 @@ public final class Journals implements AutoCloseable {
             Executors.newFixedThreadPool(SAVE_THREADS, DaemonThreads.named("journal-saves"));
     private final Journal partitions;
     private final Journal metadata;
+    private final Future<?> expiry;
     /** The forces since the last fast one, up to {@link #SLOW_FORCES}. Written by one writer at a time. */
     private volatile int slowForces = SLOW_FORCES;
 
@@ -95,8 +100,8 @@ public final class Journals implements AutoCloseable {
                 disk,
                 directory.resolve("metadata"),
                 Math.min(maxBytes, METADATA_FILE_FACTOR * policy.checkpointBytes()),
-                new Journal.Threads(metadataWriter, forces, saves),
-                failStop);
+                new Journal.Threads(metadataWriter, forces, saves), failStop);
+        this.expiry = loops.peers().scheduleWithFixedDelay(partitions::expire, EXPIRY_INTERVAL_MINUTES, EXPIRY_INTERVAL_MINUTES, TimeUnit.MINUTES);
     }
 
     private void forced(long nanos) {
@@ -149,6 +154,7 @@ public final class Journals implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        expiry.cancel(false);
         try (partitions;
                 metadata) {
             // Closing the journals comes first, so that nothing more is submitted to the threads.

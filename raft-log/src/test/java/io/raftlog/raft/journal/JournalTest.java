@@ -79,6 +79,30 @@ class JournalTest {
     }
 
     @Test
+    void twoExpiriesLeaveNoCopyOfARecordAndLoseNoEntry() throws IOException {
+        // Each count leaves the files in another state: one or both in use, either of them active.
+        for (int appends = 1; appends < 3 * FILE_BYTES / SMALL.size(); appends += 3) {
+            for (int i = 0; i < appends; i++) {
+                append(i % LOGS, SMALL);
+                run(writer);
+                run(saves);
+            }
+            assertThat(journalBytes()).isPositive();
+
+            for (int expiry = 0; expiry < 2; expiry++) {
+                journal.expire();
+                run(writer);
+                assertThat(recoveredEnds()).isEqualTo(logs.stream().map(ReplicaLog::endIndex).toList());
+                run(saves);
+            }
+
+            assertThat(journalBytes()).isZero();
+            assertThat(recoveredEnds()).isEqualTo(logs.stream().map(ReplicaLog::endIndex).toList());
+        }
+        assertThat(halts).isEmpty();
+    }
+
+    @Test
     void smallAppendsRarelyChangeTheSizeOfAFile() throws IOException {
         int log = open(0, journal("roomy", 256 * 10_000));
         var sizes = new HashSet<Integer>();
