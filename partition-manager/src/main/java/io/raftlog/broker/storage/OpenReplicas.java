@@ -64,7 +64,6 @@ public final class OpenReplicas implements LocalPartitions, LocalReplicas, SeedO
                     PartitionReplica.open(id, directory.partition(id), settings, executor, seeds, observer);
             replica.repair().onChange(() -> filesChanged(id));
             opening.put(id, replica);
-            FutexHash.fit(opening.size() + serving.size());
             return replica.machine();
         } catch (IOException e) {
             throw new UncheckedIOException("cannot open partition " + id + " in " + directory.partition(id), e);
