@@ -15,39 +15,22 @@ import java.lang.management.ManagementFactory;
  */
 public record ReplicaCapacity(int replicas, String limit) {
 
-
-
-
-
-
-
-
-
     /** The heap budgeted per replica, including some entries of its Raft log. */
     private static final long HEAP_PER_REPLICA = NodeBudgets.IDLE_REPLICA_BYTES + (8 << 10);
 
-
-
-
-
-
-
-
-
     /** Reads the limits of this process. */
     public static ReplicaCapacity now() {
-        return of(OpenFileLimit.now(), ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getMax());
+        return of(
+                OpenFileLimit.now(),
+                ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getMax());
     }
-
-
-
-
 
     /** @param heap the maximum heap size in bytes */
     static ReplicaCapacity of(OpenFileLimit files, long heap) {
         int byHeap = Math.clamp(HeapShare.REPLICAS.bytes(heap) / HEAP_PER_REPLICA, 1, Integer.MAX_VALUE);
         return files.replicas() <= byHeap
-                ? new ReplicaCapacity(files.replicas(), files.max() + " open files (ulimit -n, or LimitNOFILE= of its systemd unit)")
+                ? new ReplicaCapacity(
+                        files.replicas(), files.max() + " open files (ulimit -n, or LimitNOFILE= of its systemd unit)")
                 : new ReplicaCapacity(byHeap, (heap >> 20) + " MiB of heap (-Xmx in RAFTLOG_JAVA_OPTS)");
     }
 
@@ -57,8 +40,4 @@ public record ReplicaCapacity(int replicas, String limit) {
                 ? new ReplicaCapacity(maxReplicas, maxReplicas + " replicas (max.replicas in its configuration)")
                 : this;
     }
-
-
-
-
 }

@@ -14,12 +14,8 @@ class ReplicaCapacityTest {
                 .isEqualTo(new ReplicaCapacity(231, of(1_960, LARGE).limit()));
         assertThat(of(1_960, LARGE).limit()).startsWith("1960 open files").contains("ulimit -n");
         assertThat(of(MANY, 128 << 20).replicas()).isEqualTo(336);
-        assertThat(of(MANY, 128 << 20).limit())
-                .startsWith("128 MiB of heap")
-                .contains("-Xmx");
+        assertThat(of(MANY, 128 << 20).limit()).startsWith("128 MiB of heap").contains("-Xmx");
     }
-
-
 
     @Test
     void theConfiguredLimitCapsTheCapacityThatIsLogged() {
@@ -43,10 +39,6 @@ class ReplicaCapacityTest {
     void replicasTakeTheirShareOfTheHeap() {
         assertThat(of(MANY, 384 << 20).replicas()).isEqualTo(1_008);
     }
-
-
-
-
 
     private static ReplicaCapacity of(long files, long heap) {
         return ReplicaCapacity.of(new OpenFileLimit(files, 100), heap);

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +25,6 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.jspecify.annotations.Nullable;
-import java.util.concurrent.Future;
 
 /**
  * The two journals of a node, and their threads. All partitions share one. The metadata group has its own, so that its
@@ -100,8 +100,11 @@ public final class Journals implements AutoCloseable {
                 disk,
                 directory.resolve("metadata"),
                 Math.min(maxBytes, METADATA_FILE_FACTOR * policy.checkpointBytes()),
-                new Journal.Threads(metadataWriter, forces, saves), failStop);
-        this.expiry = loops.peers().scheduleWithFixedDelay(partitions::expire, EXPIRY_INTERVAL_MINUTES, EXPIRY_INTERVAL_MINUTES, TimeUnit.MINUTES);
+                new Journal.Threads(metadataWriter, forces, saves),
+                failStop);
+        this.expiry = loops.peers()
+                .scheduleWithFixedDelay(
+                        partitions::expire, EXPIRY_INTERVAL_MINUTES, EXPIRY_INTERVAL_MINUTES, TimeUnit.MINUTES);
     }
 
     private void forced(long nanos) {

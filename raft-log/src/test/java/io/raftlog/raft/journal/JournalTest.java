@@ -92,12 +92,14 @@ class JournalTest {
             for (int expiry = 0; expiry < 2; expiry++) {
                 journal.expire();
                 run(writer);
-                assertThat(recoveredEnds()).isEqualTo(logs.stream().map(ReplicaLog::endIndex).toList());
+                assertThat(recoveredEnds())
+                        .isEqualTo(logs.stream().map(ReplicaLog::endIndex).toList());
                 run(saves);
             }
 
             assertThat(journalBytes()).isZero();
-            assertThat(recoveredEnds()).isEqualTo(logs.stream().map(ReplicaLog::endIndex).toList());
+            assertThat(recoveredEnds())
+                    .isEqualTo(logs.stream().map(ReplicaLog::endIndex).toList());
         }
         assertThat(halts).isEmpty();
     }
