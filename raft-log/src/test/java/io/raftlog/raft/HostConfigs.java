@@ -14,6 +14,9 @@ import java.util.UUID;
 
 /** The configurations of Raft hosts in tests. Unless stated otherwise, a host admits every node. */
 public final class HostConfigs {
+    /** Several, so that a replica and its connections are often on different loops. */
+    private static final int LOOPS = 4;
+
     private HostConfigs() {}
 
     public static RaftHost.Config of(
@@ -50,7 +53,8 @@ public final class HostConfigs {
                 failStop,
                 raftLog,
                 () -> Format.NEWEST_LEVEL,
-                nodes);
+                nodes,
+                LOOPS);
     }
 
     /** A host on the given disk, which must not halt. */
@@ -68,7 +72,8 @@ public final class HostConfigs {
                 },
                 RaftLogPolicy.DEFAULT,
                 () -> Format.NEWEST_LEVEL,
-                new AnyNode(""));
+                new AnyNode(""),
+                LOOPS);
     }
 
     /** A cluster that contains every node id. */

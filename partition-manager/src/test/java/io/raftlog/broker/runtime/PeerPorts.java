@@ -33,6 +33,8 @@ public final class PeerPorts implements AutoCloseable {
             new Class<?>[] {PeerPort.class},
             (proxy, method, arguments) -> CompletableFuture.failedFuture(new IOException("the node is down")));
 
+    private static final int LOOPS = 4;
+
     private static final FailStop FAIL = (reason, cause) -> {
         throw new AssertionError(reason, cause);
     };
@@ -107,7 +109,8 @@ public final class PeerPorts implements AutoCloseable {
                 failStop,
                 RaftLogPolicy.DEFAULT,
                 () -> Format.NEWEST_LEVEL,
-                nodes);
+                nodes,
+                LOOPS);
     }
 
     /** A cluster that contains every node id, and has the founding of the node that it has met last. */
