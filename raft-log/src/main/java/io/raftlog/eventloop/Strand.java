@@ -1,7 +1,9 @@
 package io.raftlog.eventloop;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftlog.common.DaemonThreads;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -23,8 +25,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class Strand implements Executor {
-    /** After this many steps in a row, the loop serves its sockets first. */
-    private static final int MAX_STEPS_PER_TURN = 256;
+    /** After this many steps in a row, the loop runs its other tasks first. */
+    private static final int MAX_STEPS_PER_TURN = 64;
+
+    private static final Duration LOOP_CHECK_INTERVAL = Duration.ofMillis(200);
 
     private static final BooleanSupplier NEVER = () -> false;
     private static final ScopedValue<Fork> FORK = ScopedValue.newInstance();
@@ -95,7 +99,7 @@ public final class Strand implements Executor {
     }
 
     /**
-     * Waits until a future is done or the time is over, and ignores interrupts. Only a forked step may call this, and it must hold no
+     * Waits until a future is done, the time is over or the loop has ended, and ignores interrupts. Only a forked step may call this, and it must hold no
      * monitor that other steps take.
      */
     public static void await(CompletableFuture<?> future, long timeoutNanos) {
@@ -106,7 +110,12 @@ public final class Strand implements Executor {
         Future<?> timer = strand.after(timeoutNanos, () -> over.complete(null));
         future.whenComplete((result, failure) -> over.complete(null));
         strand.requestTurn();
-        fork.turn().acquireUninterruptibly();
+        do {
+            // A loop that ends drops its timers.
+            if (strand.loop.isShutdown()) {
+                over.complete(null);
+            }
+        } while (!Uninterruptibles.tryAcquireUninterruptibly(fork.turn(), LOOP_CHECK_INTERVAL));
         timer.cancel(false);
     }
 
@@ -136,7 +145,7 @@ public final class Strand implements Executor {
     }
 
     private void takeTurn() {
-        for (int count = 0; count < MAX_STEPS_PER_TURN || loop.isShutdown(); count++) {
+        for (int count = 0; count < MAX_STEPS_PER_TURN; count++) {
             switch (next()) {
                 case null -> {
                     return;
@@ -153,7 +162,7 @@ public final class Strand implements Executor {
                 case Task task -> runner.accept(task.body());
             }
         }
-        after(0, this::takeTurn);
+        requestTurn();
     }
 
     private synchronized @Nullable Step next() {
