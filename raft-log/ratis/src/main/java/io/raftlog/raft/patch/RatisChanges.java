@@ -73,14 +73,6 @@ final class RatisChanges {
     private static final List<Change> NO_MBEAN =
             List.of(new Omit(new Method(SERVER, "start", 0xEFD055A7), "registerMBean"));
 
-    /**
-     * A leader that steps down closes its semaphores, and then fails its proposals. One that is applied in between must be able to
-     * release its permit, or nothing would complete it.
-     */
-    private static final List<Change> RELEASE_AFTER_CLOSE = Stream.of("assertRelease", "assertAvailable")
-            .<Change>map(check -> new Omit(new Method(RATIS + "util/ResourceSemaphore", "release", 0x1FAEA41E), check))
-            .toList();
-
     /** What the packages {@code io.raftlog.raft.owner} and {@code io.raftlog.raft.workaround} use. */
     private static final List<Change> VISIBILITY = List.of(
             open(
@@ -121,7 +113,6 @@ final class RatisChanges {
                     NO_INTERNED_POSITIONS,
                     RARE_COMMIT_INFOS,
                     NO_MBEAN,
-                    RELEASE_AFTER_CLOSE,
                     VISIBILITY)
             .flatMap(List::stream)
             .toList();

@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.IntSupplier;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.util.ResourceSemaphore;
 import org.junit.jupiter.api.Test;
 
 class PatcherTest {
@@ -66,17 +65,6 @@ class PatcherTest {
     @Test
     void positionsAreEqualWithoutBeingInterned() {
         assertThat(TermIndex.valueOf(2, 7)).isEqualTo(TermIndex.valueOf(2, 7)).isNotSameAs(TermIndex.valueOf(2, 7));
-    }
-
-    @Test
-    void aPermitCanBeReleasedAfterTheCloseAndIsNotGivenOutAgain() {
-        var permits = new ResourceSemaphore(2);
-        assertThat(permits.tryAcquire(2)).isTrue();
-        permits.close();
-
-        permits.release(2);
-
-        assertThat(permits.tryAcquire()).isFalse();
     }
 
     private static Method getAsInt() throws IOException {
