@@ -31,6 +31,8 @@ final class Mutants {
     private static final String RAFT = "io.raftlog.raft.";
     private static final String SDK = "io.raftlog.client.";
     private static final String METADATA = "io.raftlog.metadata.";
+    private static final String STRAND = "io.raftlog.eventloop.Strand";
+    private static final String ELECTION = "org.apache.ratis.server.impl.LeaderElection";
     private static final String RATIS_KEYS = "org.apache.ratis.server.RaftServerConfigKeys$";
 
     /** A mutant whose target does not exist, used to test that such a mutant is reported. */
@@ -358,29 +360,49 @@ final class Mutants {
                             "a definitely failed batch is not in the log"),
                     simulation("refused records are not in the log")),
             new Mutant(
-                    "M25-unchecked",
-                    "a vote is sent without checking the earlier votes of its term",
-                    List.of(in(RAFT + "transport.PeerCalls", "vote")
-                            .calls(RAFT + "transport.PeerCalls", "maySend")
-                            .becomes(RAFT + "transport.TransportBugs#anyVoteMayBeSent")),
+                    "M25-unsaved",
+                    "a vote is sent without being saved",
+                    List.of(in(RAFT + "journal.JournaledRaftLog", "persistMetadata")
+                            .whole()
+                            .isLeftOut()),
                     new Detector(
                             RAFT_LOG,
-                            RAFT + "transport.DurableVotesTest",
-                            "aSecondVoteInATermIsNotSent",
+                            RAFT + "DurableVotesTest",
+                            "aSecondVoteInATermIsRefusedAlsoAfterARestart",
                             PURE,
-                            "success: true")),
+                            "a second vote in the term")),
             new Mutant(
-                    "M43",
-                    "a follower can vote between checking an append's term and adding its entries",
-                    List.of(in(RAFT + "transport.PeerCalls", "appendNow")
-                            .calls(RAFT + "workaround.AtomicAppend", "append")
-                            .becomes(RAFT + "transport.TransportBugs#appendedWithoutTheLock")),
+                    "M43-overlap",
+                    "a forked step overlaps the next, so a follower can vote between checking an append and adding it",
+                    List.of(
+                            in(STRAND, "runForked").calls(STRAND, "requestTurn").isLeftOut(),
+                            in(STRAND, "runForked")
+                                    .calls("java.lang.ScopedValue$Carrier", "run")
+                                    .becomes("io.raftlog.eventloop.StrandBugs#overlapping")),
+                    new Detector(
+                            RAFT_LOG,
+                            "io.raftlog.eventloop.StrandProperties",
+                            "aForkedStepHoldsItsStrandButNotItsLoop",
+                            PURE,
+                            "the step after a forked one"),
                     new Detector(
                             RAFT_LOG,
                             PARTITION + "VoteRaceTest",
                             "aFollowerDoesNotVoteForALogWithoutAnEntryThatItAcknowledges",
                             PURE,
-                            "voted for a log without the acknowledged entry")));
+                            "voted for a log without the acknowledged entry")),
+            new Mutant(
+                    "M43-role",
+                    "an election lets other steps run between its last check and its change of role",
+                    List.of(in(ELECTION, "runImpl")
+                            .calls(ELECTION + "$ServerInterface", "changeToLeader")
+                            .becomes("org.apache.ratis.server.impl.ElectionBugs#leadsInALaterStep")),
+                    new Detector(
+                            RAFT_LOG,
+                            RAFT + "ratis.OvertakenElectionTest",
+                            "noStepRunsBetweenTheLastCheckOfAnElectionAndItsChangeOfRole",
+                            PURE,
+                            "the role in the step after the election")));
 
     static final List<Mutant> ALL = Stream.of(
                     OTHERS,
