@@ -227,6 +227,11 @@ class MetadataSnapshotTest {
         }
 
         @Override
+        public void execute(Runnable task) {
+            task.run();
+        }
+
+        @Override
         public void announceCommit(long index) {}
 
         @Override

@@ -43,6 +43,11 @@ final class HeldRaftGroup implements RaftGroupHandle {
     }
 
     @Override
+    public void execute(Runnable task) {
+        task.run();
+    }
+
+    @Override
     public void announceCommit(long index) {
         announced.add(index);
     }

@@ -37,7 +37,6 @@ class PartitionLeaderTest {
             group,
             new PartitionLeader.Limits(
                     1_100, (owner, isNew) -> this.throttle.tryAcquire(owner, isNew), ProposalRounds.NONE),
-            Runnable::run,
             failures::incrementAndGet);
 
     @Test
@@ -102,7 +101,6 @@ class PartitionLeaderTest {
                 applied,
                 group,
                 new PartitionLeader.Limits(Integer.MAX_VALUE, ProducerThrottle.NONE, ProposalRounds.NONE),
-                Runnable::run,
                 failures::incrementAndGet);
         int tiny = 2 * PartitionLogCommandCodec.MAX_BATCHES;
         for (int i = 0; i <= tiny; i++) {
@@ -134,7 +132,6 @@ class PartitionLeaderTest {
                 applied,
                 group,
                 new PartitionLeader.Limits(Integer.MAX_VALUE, ProducerThrottle.NONE, rounds),
-                Runnable::run,
                 failures::incrementAndGet);
         busy.append(List.of(records == 1 ? Batches.of("a") : Batches.of("a", "b")), "");
         var waiting =

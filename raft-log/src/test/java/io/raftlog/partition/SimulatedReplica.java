@@ -304,6 +304,11 @@ final class SimulatedReplica implements RaftGroupHandle {
     }
 
     @Override
+    public void execute(Runnable task) {
+        task.run();
+    }
+
+    @Override
     public void announceCommit(long index) {}
 
     @Override

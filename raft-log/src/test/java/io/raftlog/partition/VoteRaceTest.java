@@ -5,11 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.ReplicatedStateMachine;
+import io.raftlog.raft.Steps;
+import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.raft.workaround.RatisCandidate;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -39,6 +40,8 @@ class VoteRaceTest extends ScriptedPeers {
         METADATA
     }
 
+    private static final Duration HEAD_START = Duration.ofMillis(200);
+
     private record Race<T>(Future<AppendEntriesReplyProto> append, Future<T> rival) {}
 
     @Parameter
@@ -54,14 +57,15 @@ class VoteRaceTest extends ScriptedPeers {
     void aFollowerDoesNotVoteForALogWithoutAnEntryThatItAcknowledges() throws Exception {
         var request = RequestVoteRequestProto.newBuilder()
                 .setServerRequest(envelope(SUCCESSOR))
-                .setCandidateTerm(TERM + 1)
+                .setCandidateTerm(TERM + 2)
                 .setCandidateLastEntry(TermIndexProto.newBuilder().setTerm(TERM).setIndex(0))
                 .build();
 
-        var race = race(() -> node(VICTIM).raftServer().requestVote(request));
+        var candidate = rpc(SUCCESSOR);
+        var race = race(() -> candidate.requestVote(request));
 
         assertThat(race.append().get().getResult()).isEqualTo(AppendResult.SUCCESS);
-        assertThat(race.rival().get().getTerm()).isEqualTo(TERM + 1);
+        assertThat(race.rival().get().getTerm()).isEqualTo(TERM + 2);
         assertThat(race.rival().get().getServerReply().getSuccess())
                 .as("voted for a log without the acknowledged entry")
                 .isFalse();
@@ -70,10 +74,11 @@ class VoteRaceTest extends ScriptedPeers {
     /** A replica that won with the shorter log would later replace its own first entry with the old leader's. */
     @Test
     void aFollowerBeginsItsOwnElectionWithTheEntryInItsLog() throws Exception {
-        var race = race(() -> {
-            assertThat(RatisCandidate.startElection(division())).isTrue();
-            return division().getRaftLog().getNextIndex();
-        });
+        var race = race(() -> Steps.of(node(VICTIM), GROUP)
+                .call(replica -> RatisCandidate.startElection(replica)
+                        ? replica.getRaftLog().getNextIndex()
+                        : -1)
+                .join());
 
         assertThat(race.append().get().getResult()).isEqualTo(AppendResult.SUCCESS);
         assertThat(race.rival().get()).isEqualTo(2);
@@ -81,7 +86,7 @@ class VoteRaceTest extends ScriptedPeers {
 
     @Test
     void aCandidateRefusesTheEntryOfAnEarlierTermAndAcceptsThatOfItsOwn() throws Exception {
-        assertThat(RatisCandidate.startElection(division())).isTrue();
+        assertThat(node(VICTIM).startElection(GROUP)).isTrue();
 
         var refused = rpc(LEADER).appendEntries(append(LEADER, 0, nextEntry()).build());
         var first = configuration(1, peers()).setTerm(TERM + 1);
@@ -92,33 +97,22 @@ class VoteRaceTest extends ScriptedPeers {
         assertThat(division().getRaftLog().get(1)).isEqualTo(first.build());
     }
 
-    /** Holds the append at the log's lock until the rival has either ended or waits for the replica's lock. */
-    private <T> Race<T> race(Callable<T> rival) throws IOException {
-        var append = append(LEADER, 0, nextEntry()).setLeaderCommit(0).build();
+    /** Holds the append at the log's lock, and gives the rival time to overtake it. The append's new term keeps it off the loop. */
+    private <T> Race<T> race(Callable<T> rival) throws IOException, InterruptedException {
+        var append = append(LEADER, 0, nextEntry())
+                .setLeaderTerm(TERM + 1)
+                .setLeaderCommit(0)
+                .build();
         var leader = rpc(LEADER);
         RaftServer.Division replica = division();
         try (AutoCloseableLock _ = ((RaftLogBase) replica.getRaftLog()).readLock()) {
-            var appended = new FutureTask<>(() -> leader.appendEntries(append));
-            Thread.ofPlatform().start(appended);
-            await().until(VoteRaceTest::anAppendWaitsForTheLog);
+            var appended = leader.async().appendEntriesAsync(append);
+            await().until(() -> PeerIds.of(LEADER).equals(replica.getInfo().getLeaderId())
+                    && replica.getInfo().getCurrentTerm() == TERM + 1);
             var result = new FutureTask<>(rival);
-            Thread thread = Thread.ofPlatform().start(result);
-            await().until(() -> result.isDone() || waitsFor(replica, thread));
+            Thread.ofPlatform().start(result).join(HEAD_START);
             return new Race<>(appended, result);
         }
-    }
-
-    private static boolean anAppendWaitsForTheLog() {
-        return Thread.getAllStackTraces().values().stream()
-                .map(Arrays::toString)
-                .anyMatch(stack -> stack.contains("RaftLogBase.writeLock") && stack.contains("appendEntriesAsync"));
-    }
-
-    private static boolean waitsFor(Object monitor, Thread thread) {
-        var info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId());
-        return info != null
-                && info.getLockInfo() != null
-                && info.getLockInfo().getIdentityHashCode() == System.identityHashCode(monitor);
     }
 
     private LogEntryProto.Builder nextEntry() {

@@ -59,6 +59,13 @@ public final class HostConfigs {
 
     /** A host on the given disk, which must not halt. */
     public static RaftHost.Config on(Disk disk, Path directory, RaftMember member, Duration electionTimeout) {
+        return on(disk, directory, member, electionTimeout, (reason, cause) -> {
+            throw new AssertionError(reason, cause);
+        });
+    }
+
+    public static RaftHost.Config on(
+            Disk disk, Path directory, RaftMember member, Duration electionTimeout, FailStop failStop) {
         return new RaftHost.Config(
                 member.nodeId(),
                 disk,
@@ -67,9 +74,7 @@ public final class HostConfigs {
                 NodeBudgets.ofHeap(),
                 PeerRoutes.DIRECT,
                 electionTimeout,
-                (reason, cause) -> {
-                    throw new AssertionError(reason, cause);
-                },
+                failStop,
                 RaftLogPolicy.DEFAULT,
                 () -> Format.NEWEST_LEVEL,
                 new AnyNode(""),

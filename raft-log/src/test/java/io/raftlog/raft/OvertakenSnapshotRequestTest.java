@@ -14,7 +14,6 @@ import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.FutureTask;
@@ -27,6 +26,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
+import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.ProtoUtils;
 import org.junit.jupiter.api.Test;
@@ -53,18 +53,21 @@ class OvertakenSnapshotRequestTest {
             assertThat(leader.submit(GROUP, alone, ByteBuffer.allocate(1), DEADLINE))
                     .succeedsWithin(DEADLINE);
 
-            // A new member first gets a snapshot request, which Ratis builds under this lock. It is repeated until the
-            // member has opened the group.
+            // A new member first gets a snapshot request, which is repeated until the member has opened the group.
             leader.setMembers(GROUP, nodes.subList(0, 2));
             await().until(() ->
                     !leader.membership(GROUP).orElseThrow().joining().isEmpty());
-            synchronized (division(leader)) {
-                await().until(() -> aThreadIsIn("newInstallSnapshotNotificationRequest"));
+            Steps steps = Steps.of(leader, GROUP);
+            try (var _ = steps.hold()) {
+                // The appender's next attempt is queued behind this step.
+                steps.call(replica -> ((RaftServerAsynchronousProtocol) replica).appendEntriesAsync(heartbeat(3, 1)));
                 joining.joinGroup(GROUP, alone, nodes.get(1).address());
                 await().until(() -> leader.peers().probe(GROUP, nodes.get(1)) != RemoteGroupState.UNREACHABLE);
-                leader.raftServer().appendEntriesAsync(heartbeat(3, 1));
             }
-            await().until(() -> !aThreadIsIn("PipelinedLogAppender.notifyInstallSnapshot"));
+            assertThat(steps.call(_ -> true)).succeedsWithin(DEADLINE);
+            // This request follows on the same connection whatever the leader has sent.
+            var stale = heartbeat(1, 2).toBuilder().setLeaderTerm(1).build();
+            leader.raftServer().getServerRpc().appendEntries(stale);
 
             assertThat(division(leader).getInfo().getCurrentTerm()).isEqualTo(TERM);
             assertThat(division(joining).getInfo().getCurrentTerm()).isLessThan(TERM);
@@ -80,19 +83,21 @@ class OvertakenSnapshotRequestTest {
             var installation = new FutureTask<>(() -> rpc.installSnapshot(notificationWithFourMembers()));
             RaftConfiguration atElection;
 
-            // An election lasts until this peer answers, and a candidate's snapshot request waits for its end.
+            // An election lasts until this peer answers. The request must not wait for its end.
             try (var silentPeer = new ServerSocket()) {
                 NodeAddress address = nodes.get(2).address();
                 silentPeer.bind(new InetSocketAddress(address.host(), address.port()));
                 host.addGroup(GROUP, nodes.subList(0, 3));
                 RaftServer.Division replica = division(host);
-                await().until(() -> aThreadIsIn("LeaderElection.waitForResults"));
+                await().until(() -> replica.getInfo().isCandidate());
                 Thread.ofPlatform().start(installation);
                 await().until(() -> installation.isDone() || replica.getInfo().getCurrentTerm() == TERM);
-                synchronized (replica) {
-                    assertThat(RatisCandidate.startElection(replica)).isTrue();
-                    atElection = replica.getRaftConf();
-                }
+                atElection = Steps.of(host, GROUP)
+                        .call(follower -> {
+                            assertThat(RatisCandidate.startElection(follower)).isTrue();
+                            return follower.getRaftConf();
+                        })
+                        .join();
             }
 
             assertThat(installation).succeedsWithin(DEADLINE);
@@ -126,12 +131,6 @@ class OvertakenSnapshotRequestTest {
                 .setRequestorId(PeerIds.of(from).toByteString())
                 .setReplyId(PeerIds.of(to).toByteString())
                 .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(RaftGroupId.valueOf(GROUP)));
-    }
-
-    private static boolean aThreadIsIn(String method) {
-        return Thread.getAllStackTraces().values().stream()
-                .map(Arrays::toString)
-                .anyMatch(stack -> stack.contains(method));
     }
 
     private static RaftServer.Division division(RaftHost host) throws IOException {

@@ -50,6 +50,7 @@ class ArchitectureRules {
             Map.entry("log", "raft-log"),
             Map.entry("format", "raft-log"),
             Map.entry("budget", "raft-log"),
+            Map.entry("eventloop", "raft-log"),
             Map.entry("tls", "raft-log"),
             Map.entry("objectstore", "raft-log"),
             Map.entry("partition", "raft-log"),
@@ -185,12 +186,25 @@ class ArchitectureRules {
                         "io.raftlog.broker.listener.kafka..",
                         "io.raftlog.broker.listener.network..",
                         "io.raftlog.client.internal.routing..",
+                        "io.raftlog.eventloop",
                         "io.raftlog.fault.hostile..",
                         "io.raftlog.protocol.v1..",
+                        "io.raftlog.raft.transport",
                         "io.raftlog.tools.console.web..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("io.grpc..", "io.netty..")
+                .check(PRODUCTION);
+    }
+
+    @Test
+    void theEventLoopsAndTheRaftPortImportNoGrpc() {
+        noClasses()
+                .that()
+                .resideInAnyPackage("io.raftlog.eventloop", "io.raftlog.raft..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.grpc..")
                 .check(PRODUCTION);
     }
 

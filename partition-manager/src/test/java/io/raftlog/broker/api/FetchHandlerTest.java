@@ -2,6 +2,7 @@ package io.raftlog.broker.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.log.StoredBatches;
 import io.raftlog.metadata.RecoveryPlan;
 import io.raftlog.metadata.RegisteredTopic;
@@ -14,9 +15,11 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -37,6 +40,39 @@ class FetchHandlerTest {
             assertThat(reply.partitions().get(0).highWatermark()).isEqualTo(1);
         }
         assertThat(node.pendingAlarms()).isZero();
+    }
+
+    @Test
+    void anEventLoopReadsOnlyAFewBytesThatWereJustWrittenToEveryPartition() {
+        MemoryPartition second = node.host(orders.partitionId(1));
+        first.append(MemoryNode.batch(100));
+        first.recentBytes = OptionalLong.of(300 << 10);
+
+        assertThat(isReadOnLoop(0)).isTrue();
+        assertThat(isReadOnLoop(0, 1)).as("one partition is cold").isFalse();
+        assertThat(isReadOnLoop(0, 2)).as("one partition is not here").isFalse();
+        second.recentBytes = OptionalLong.of(0);
+        assertThat(isReadOnLoop(0, 1)).isTrue();
+        second.recentBytes = first.recentBytes;
+        assertThat(isReadOnLoop(0, 1)).as("both together are large").isFalse();
+    }
+
+    private boolean isReadOnLoop(int... partitions) {
+        var passedOn = new AtomicBoolean();
+        FetchHandler pooled = node.fetch(MAX_BYTES, read -> {
+            passedOn.set(true);
+            read.run();
+        });
+        var loops = new EventLoops(1);
+        try {
+            CompletableFuture.supplyAsync(() -> pooled.read(request(0, 1, partitions)), loops.data())
+                    .thenCompose(reply -> reply)
+                    .join()
+                    .close();
+        } finally {
+            loops.release();
+        }
+        return !passedOn.get();
     }
 
     @Test

@@ -321,6 +321,10 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
     }
 
     public FetchHandler fetch(int maxBytes) {
+        return fetch(maxBytes, Runnable::run);
+    }
+
+    public FetchHandler fetch(int maxBytes, Executor reads) {
         var selector = new ReadReplicaSelector(
                 NODE,
                 routing,
@@ -330,15 +334,7 @@ public final class MemoryNode implements LocalPartitions, MetadataGroup, Request
                 Runnable::run,
                 () -> nanos);
         return new FetchHandler(
-                routing,
-                selector,
-                readLeases,
-                fetchMemory,
-                maxBytes,
-                this,
-                Runnable::run,
-                new Random(42),
-                NodeMeter.NONE);
+                routing, selector, readLeases, fetchMemory, maxBytes, this, reads, new Random(42), NodeMeter.NONE);
     }
 
     @Override

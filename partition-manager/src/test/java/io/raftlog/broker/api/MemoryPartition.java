@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -44,6 +45,7 @@ public final class MemoryPartition implements LocalPartition {
     public int leaderId = 1;
     boolean confirmsLeadership = true;
     boolean belowSegmentLimit = true;
+    OptionalLong recentBytes = OptionalLong.empty();
     /** The number of batches in each append call. */
     public final List<Integer> appends = new ArrayList<>();
     /** The transactions that were ended. Their markers are recorded here and not written to the log. */
@@ -69,6 +71,11 @@ public final class MemoryPartition implements LocalPartition {
 
     MemoryPartition(PartitionId id) {
         this.id = id;
+    }
+
+    @Override
+    public OptionalLong recentBytesFrom(long offset) {
+        return recentBytes;
     }
 
     @Override

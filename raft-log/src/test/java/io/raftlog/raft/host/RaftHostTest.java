@@ -16,8 +16,6 @@ import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteGroupState;
 import io.raftlog.raft.ReplicaPosition;
 import io.raftlog.raft.ReplicatedStateMachine;
-import io.raftlog.raft.transport.PeerIds;
-import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -298,24 +296,6 @@ class RaftHostTest {
             for (RaftHost host : hosts) {
                 host.close();
             }
-        }
-    }
-
-    /** A reply blocks if its leader does not read, and a leadership transfer blocks if the successor is silent. */
-    @Test
-    void aBlockedTaskDelaysOnlyTheRepliesToTheSameLeader() throws Exception {
-        var blocked = new CompletableFuture<Void>();
-        try (RaftHost host = start(LoopbackMembers.of(1).get(0))) {
-            var transport = (PeerTransport) host.raftServer().getServerRpc();
-            transport.repliesTo(PeerIds.of(1)).execute(blocked::join);
-            transport.repliesTo(PeerIds.of(2)).execute(blocked::join);
-
-            for (int leader : List.of(1, 3)) {
-                assertThat(CompletableFuture.runAsync(() -> {}, transport.repliesTo(PeerIds.of(leader))))
-                        .succeedsWithin(DEADLINE);
-            }
-        } finally {
-            blocked.complete(null);
         }
     }
 

@@ -1,22 +1,19 @@
 package io.raftlog.raft.transport;
 
+import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import io.raftlog.raft.EntryPosition;
-import io.raftlog.raft.FailStop;
 import io.raftlog.raft.HostConfigs;
+import io.raftlog.raft.JournalDisk;
 import io.raftlog.raft.LoopbackMembers;
+import io.raftlog.raft.PlainLogMachine;
 import io.raftlog.raft.RaftGroupHandle;
 import io.raftlog.raft.RaftMember;
-import io.raftlog.raft.ReplicatedStateMachine;
+import io.raftlog.raft.Steps;
 import io.raftlog.raft.host.RaftHost;
-import io.raftlog.raft.workaround.ApplySignal;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadInfo;
-import java.lang.management.ThreadMXBean;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,13 +27,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import jdk.jfr.consumer.RecordingStream;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.impl.RaftServerImpl;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Counts how often a group's threads wake up. */
-@Slow("watches the threads of real Raft servers")
+/** A group costs no thread, and an idle one no step. Its heartbeats do not depend on the disk. */
+@Slow("watches real Raft servers")
 class QuietThreadsTest {
     private static final UUID GROUP = new UUID(23, 4_711);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -45,63 +44,56 @@ class QuietThreadsTest {
     private static final Duration NEVER = Duration.ofMinutes(10);
 
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
-    /** The name of the per-group threads on which plain Ratis handles appends. */
-    private static final String PER_GROUP_THREAD = "-server-thread";
-
-    private static final FailStop FAIL = (reason, cause) -> {
-        throw new AssertionError(reason, cause);
-    };
 
     @TempDir
     private Path folder;
 
-    private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    private final List<JournalDisk> disks = new ArrayList<>();
+    private final AtomicLong coalescedHeartbeats = new AtomicLong();
+    private final List<RaftMember> members = LoopbackMembers.of(3);
     private final List<RaftHost> hosts = new ArrayList<>();
     private final List<RaftGroupHandle> groups = new CopyOnWriteArrayList<>();
 
     @AfterEach
     void closeAll() throws IOException {
+        disks.forEach(JournalDisk::resume);
         for (RaftHost host : hosts) {
             host.close();
         }
     }
 
-    /** Ratis notifies its senders of each change of a commit index, several times for every entry. */
+    /** Ratis notifies its appenders of each change of a commit index, several times for every entry. */
     @Test
-    void aSenderSleepsOnceForEachEntryThatItSends() throws Exception {
-        List<RaftMember> members = startGroup(NEVER);
-        long before = sleeps();
+    void anEntryCostsOneRequestToEachFollower() throws Exception {
+        startGroup(NEVER);
+        long before = requests();
 
         for (int entry = 0; entry < ENTRIES; entry++) {
-            propose(members);
+            propose();
         }
 
-        // If each notification woke the sender, there would be about 3.4 wake-ups per entry sent.
-        double sent = (members.size() - 1.0) * ENTRIES;
-        assertThat((sleeps() - before) / sent).isLessThan(2);
+        assertThat(requests() - before).isBetween((long) ENTRIES, 2L * ENTRIES + ENTRIES / 10);
     }
 
     /**
      * One thread sends coalesced heartbeats for all idle groups, which keep their leaders. A stalled machine may wake
-     * the senders or cause an election. The test then restarts its measurement. No measurement can pass unless
+     * the appenders or cause an election. The test then restarts its measurement. No measurement can pass unless
      * heartbeats are coalesced.
      */
     @Test
-    void anIdleSenderKeepsSleeping() throws Exception {
+    void anIdleGroupSendsNoRequestsOfItsOwn() throws Exception {
         startGroup(ELECTION_TIMEOUT);
-        // Wait for nine coalesced heartbeats, or three election timeouts. Without coalescing, a sender would wake six
-        // times in that period.
-        long heartbeats = 9L * hosts.size();
         var last = new AtomicReference<>(activity());
-        var idleSince = new AtomicLong(sleepsOf("raft-heartbeats"));
+        var idleSince = new AtomicLong(coalescedHeartbeats.get());
 
-        await().atMost(DEADLINE).until(() -> {
-            long now = sleepsOf("raft-heartbeats");
+        // Nine heartbeats to each follower take three election timeouts, in which an appender would send six.
+        await().until(() -> {
+            long now = coalescedHeartbeats.get();
             Activity activity = activity();
-            if (!activity.equals(last.getAndSet(activity)) || activity.senderSleeps() == 0) {
-                idleSince.set(sleepsOf("raft-heartbeats"));
+            if (!activity.equals(last.getAndSet(activity))) {
+                idleSince.set(coalescedHeartbeats.get());
             }
-            return now - idleSince.get() >= heartbeats;
+            return now - idleSince.get() >= 2 * 9;
         });
     }
 
@@ -113,165 +105,150 @@ class QuietThreadsTest {
 
         hosts.forEach(host -> host.activity().onHeartbeat(group -> reporting.add(host)));
 
-        await().atMost(DEADLINE).until(() -> reporting.size() >= 2);
+        await().until(() -> reporting.size() >= 2);
     }
 
-    private record Activity(long term, long senderSleeps) {}
+    private record Activity(long term, long requests) {}
 
     private Activity activity() {
-        return new Activity(term(), sleeps());
+        return new Activity(term(), requests());
     }
 
     /** Ratis may ignore the first heartbeat that a read triggers, and wait for the group's next one. */
     @Test
     void aRequestedHeartbeatIsFollowedByMore() throws Exception {
         startGroup(ELECTION_TIMEOUT);
-        long heartbeatsBefore = sleepsOf("raft-heartbeats");
-        await().atMost(DEADLINE).until(() -> sleepsOf("raft-heartbeats") - heartbeatsBefore >= 5L * hosts.size());
-        long before = sleeps();
+        await().until(() -> coalescedHeartbeats.get() >= 4);
+        long before = requests();
 
-        assertThat(leader().readBarrier()).succeedsWithin(DEADLINE);
+        assertThat(groups.get(hosts.indexOf(leader())).readBarrier()).succeedsWithin(DEADLINE);
 
-        // The read alone accounts for one or two wake-ups of each sender.
-        await().atMost(DEADLINE).until(() -> sleeps() - before >= 12);
-    }
-
-    private RaftGroupHandle leader() {
-        return groups.stream()
-                .filter(group -> group.status().leader())
-                .findFirst()
-                .orElseThrow();
-    }
-
-    /**
-     * Ratis' own wake-up signal is lost if it arrives just before the apply thread waits. With that signal, the thread
-     * would have to poll.
-     */
-    @Test
-    void theApplyThreadSleepsUntilItIsSignalled() throws Exception {
-        List<RaftMember> members = startGroup(NEVER);
-
-        await().atMost(DEADLINE)
-                .until(() -> threadsIn(ApplySignal.class, "await")
-                                .filter(thread -> thread.getThreadName().endsWith("StateMachineUpdater"))
-                                .count()
-                        == members.size());
+        // The read alone accounts for one or two requests to each follower.
+        await().until(() -> requests() - before >= 8);
     }
 
     /** No timer has a thread, although the leader's loss is noticed only by the election timeout. */
     @Test
-    void aSilentLeaderIsReplacedWithoutTheThreadsOfRatisTimers() throws Exception {
-        List<RaftMember> members = startGroup(ELECTION_TIMEOUT);
-        long heartbeatsBefore = sleepsOf("raft-heartbeats");
-        await().atMost(DEADLINE).until(() -> sleepsOf("raft-heartbeats") - heartbeatsBefore >= 12L * hosts.size());
+    void aGroupElectsReplicatesAndAppliesWithoutThreadsOfItsOwn() throws Exception {
+        List<String> started = new CopyOnWriteArrayList<>();
+        try (var recording = new RecordingStream()) {
+            recording.enable("jdk.ThreadStart");
+            recording.onEvent(event -> started.add(event.getThread("thread").getJavaName()));
+            recording.startAsync();
 
-        assertThat(Stream.of(threads.dumpAllThreads(false, false)))
-                .noneMatch(thread -> thread.getThreadName().endsWith("-FollowerState"));
-        RaftHost leader = await().atMost(DEADLINE)
-                .until(
+            startGroup(ELECTION_TIMEOUT);
+            RaftHost leader = leader();
+            hosts.remove(leader);
+            leader.close();
+            propose();
+            recording.stop();
+        }
+
+        // Ratis names each thread of a replica after its group, or after its pool.
+        String group = RaftGroupId.valueOf(GROUP).toString();
+        assertThat(started)
+                .anyMatch(name -> name.startsWith("raftlog-loop"))
+                .noneMatch(name ->
+                        name.contains(group) || name.contains("-server-thread") || name.contains("-client-thread"));
+    }
+
+    /** The leader forces its journal on the loop that also has its appenders. */
+    @Test
+    void aHungFsyncSilencesNoHeartbeatAndStartsNoElection() throws Exception {
+        startGroup(ELECTION_TIMEOUT.multipliedBy(2));
+        RaftHost leader = leader();
+        JournalDisk disk = disks.get(hosts.indexOf(leader));
+        long term = term();
+        await().until(() -> {
+            disk.resume();
+            propose();
+            var hanging = disk.hang();
+            leader.submit(GROUP, members, ByteBuffer.allocate(1), DEADLINE);
+            assertThat(hanging).succeedsWithin(DEADLINE);
+            return disk.lastForceWasOnLoop();
+        });
+
+        // A follower would stand after 3.3 seconds of silence.
+        long before = requests();
+        assertThat(groups.get(hosts.indexOf(leader)).readBarrier()).succeedsWithin(DEADLINE);
+        await().during(ELECTION_TIMEOUT.multipliedBy(4))
+                .failFast("an election has begun", () -> term() != term)
+                .until(() -> leader.status(GROUP).orElseThrow().leader());
+
+        assertThat(requests()).isGreaterThan(before);
+        disk.resume();
+        propose();
+        assertThat(term()).isEqualTo(term);
+    }
+
+    private RaftHost leader() {
+        return await().until(
                         () -> hosts.stream()
                                 .filter(host -> host.status(GROUP).orElseThrow().leader())
                                 .findFirst(),
                         Optional::isPresent)
                 .orElseThrow();
-        hosts.remove(leader);
-        leader.close();
-        propose(members);
-    }
-
-    /** Plain Ratis has a pool of these threads for each group, and starts them when the node is busiest. */
-    @Test
-    void followersReplyOnThreadsThatAllGroupsShare() throws Exception {
-        List<RaftMember> members = startGroup(NEVER);
-        long before = sleepsOf(PER_GROUP_THREAD);
-
-        for (int entry = 0; entry < ENTRIES; entry++) {
-            propose(members);
-        }
-
-        assertThat(sleepsOf(PER_GROUP_THREAD) - before).isLessThan(ENTRIES / 10);
-    }
-
-    /** Plain Ratis wakes this thread for the leader's flush and for each follower's reply. */
-    @Test
-    void aLeadersEventThreadWakesAtMostOnceForAnEntry() throws Exception {
-        List<RaftMember> members = startGroup(NEVER);
-        long before = sleepsOf("-LeaderStateImpl");
-        assertThat(before).isPositive();
-
-        for (int entry = 0; entry < ENTRIES; entry++) {
-            propose(members);
-        }
-
-        // It still commits an entry that a follower has forced before the leader.
-        assertThat(sleepsOf("-LeaderStateImpl") - before).isLessThan(ENTRIES + ENTRIES / 10);
-    }
-
-    /** The total number of waits of all threads whose name contains this text. */
-    private long sleepsOf(String name) {
-        return Stream.of(threads.dumpAllThreads(false, false))
-                .filter(thread -> thread.getThreadName().contains(name))
-                .mapToLong(ThreadInfo::getWaitedCount)
-                .sum();
     }
 
     private long term() {
-        return hosts.get(0).status(GROUP).orElseThrow().term();
+        return hosts.stream()
+                .mapToLong(host -> host.status(GROUP).orElseThrow().term())
+                .max()
+                .orElseThrow();
+    }
+
+    /** The number of appends and heartbeats that the current leader's appenders have sent. */
+    private long requests() {
+        try {
+            return Steps.of(leader(), GROUP)
+                    .call(replica -> ((RaftServerImpl) replica)
+                            .getRole()
+                            .getLeaderState()
+                            .map(QuietThreadsTest::requestsOf)
+                            .orElse(0L))
+                    .join();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static long requestsOf(Object leaderState) {
+        try {
+            var appenders = leaderState.getClass().getDeclaredMethod("getLogAppenders");
+            appenders.setAccessible(true);
+            return ((Stream<?>) appenders.invoke(leaderState))
+                    .mapToLong(appender -> ((PipelinedLogAppender) appender).getCallId())
+                    .sum();
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("Ratis has changed", e);
+        }
     }
 
     /** Starts a group that has a leader and an entry. */
-    private List<RaftMember> startGroup(Duration electionTimeout) throws IOException {
-        List<RaftMember> members = LoopbackMembers.of(3);
+    private void startGroup(Duration electionTimeout) throws IOException {
         for (RaftMember member : members) {
-            hosts.add(start(member, electionTimeout));
+            var disk = new JournalDisk();
+            disks.add(disk);
+            Path directory = folder.resolve("node-" + member.nodeId());
+            RaftHost host = RaftHost.start(HostConfigs.on(disk, directory, member, electionTimeout), _ -> new Echo());
+            host.activity().onHeartbeat(_ -> coalescedHeartbeats.incrementAndGet());
+            hosts.add(host);
         }
         for (RaftHost host : hosts) {
             host.addGroup(GROUP, members);
         }
-        propose(members);
-        return members;
+        propose();
     }
 
-    private long sleeps() {
-        return sleepsOf("raft-appends");
-    }
-
-    /** The group's threads that are in this method now. */
-    private Stream<ThreadInfo> threadsIn(Class<?> type, String method) {
-        String group = RaftGroupId.valueOf(GROUP).toString();
-        return Stream.of(threads.dumpAllThreads(false, false))
-                .filter(thread -> thread.getThreadName().contains(group))
-                .filter(thread -> Stream.of(thread.getStackTrace())
-                        .anyMatch(frame -> frame.getClassName().equals(type.getName())
-                                && frame.getMethodName().equals(method)));
-    }
-
-    /** Replies to a command with the command itself. */
-    private final class Echo implements ReplicatedStateMachine {
+    private final class Echo extends PlainLogMachine {
         @Override
         public void opened(RaftGroupHandle group) {
             groups.add(group);
         }
-
-        @Override
-        public ByteBuffer apply(EntryPosition position, ByteBuffer command) {
-            return command.duplicate();
-        }
     }
 
-    private void propose(List<RaftMember> members) {
-        assertThat(hosts.get(0).submit(GROUP, members, ByteBuffer.wrap(new byte[] {1, 2, 3}), DEADLINE))
+    private void propose() {
+        assertThat(hosts.getFirst().submit(GROUP, members, ByteBuffer.wrap(new byte[] {1, 2, 3}), DEADLINE))
                 .succeedsWithin(DEADLINE);
-    }
-
-    private RaftHost start(RaftMember member, Duration electionTimeout) throws IOException {
-        return RaftHost.start(
-                HostConfigs.of(
-                        member.nodeId(),
-                        folder.resolve("node-" + member.nodeId()),
-                        member.address(),
-                        electionTimeout,
-                        FAIL),
-                group -> new Echo());
     }
 }

@@ -7,8 +7,10 @@ import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.Steps;
 import io.raftlog.raft.host.RaftHost;
 import io.raftlog.raft.machine.RatisStateMachine;
+import io.raftlog.raft.transport.PeerTransport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -51,6 +53,7 @@ class GroupProgressReaderTest {
                 });
         host.addGroup(GROUP, List.of(alone));
         await().atMost(DEADLINE).until(() -> host.status(GROUP).orElseThrow().appliedIndex() >= 0);
+        await().atMost(DEADLINE).until(() -> Steps.of(host, GROUP).replica().position() < 0);
     }
 
     @AfterEach
@@ -81,8 +84,15 @@ class GroupProgressReaderTest {
     }
 
     @Test
+    void aGroupInAStepIsAlwaysReadEvenIfItIsNotBusy() throws IOException {
+        try (var _ = Steps.of(host, GROUP).hold()) {
+            assertThat(readsWithTheGroup()).isEqualTo(READS);
+        }
+    }
+
+    @Test
     void anAppendMakesTheNextReadIncludeAGroupThatIsNotBusy() {
-        var reader = new GroupProgressReader(host.raftServer(), activity, group -> false);
+        var reader = reader();
         reader.read(() -> {});
         assertThat(reader.read(() -> {})).isEmpty();
 
@@ -109,8 +119,13 @@ class GroupProgressReaderTest {
         assertThat(appends.drainChanged()).containsExactly(GROUP);
     }
 
+    private GroupProgressReader reader() {
+        var transport = (PeerTransport) host.raftServer().getServerRpc();
+        return new GroupProgressReader(host.raftServer(), transport.replicas(), activity, group -> false);
+    }
+
     private int readsWithTheGroup() {
-        var reader = new GroupProgressReader(host.raftServer(), activity, group -> false);
+        var reader = reader();
         return IntStream.range(0, READS)
                 .map(read -> reader.read(() -> {}).size())
                 .sum();

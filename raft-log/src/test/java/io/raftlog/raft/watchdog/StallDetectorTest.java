@@ -99,14 +99,30 @@ class StallDetectorTest {
     }
 
     @Test
+    void aStepThatNeverEndsRaisesAnAlarmButManyShortOnesDoNot() {
+        for (int step = 0; step < 20; step++) {
+            assertThat(checks(MAX_STALLED_CHECKS, inStep(step))).isEmpty();
+        }
+
+        assertThat(checks(1, inStep(19))).hasValueSatisfying(stall -> {
+            assertThat(stall.reason()).contains("steps to run, and none ends");
+            assertThat(stall.persists()).accepts(inStep(19)).rejects(inStep(20), inStep(-1));
+        });
+    }
+
+    private static GroupProgress inStep(long step) {
+        return new GroupProgress(GROUP, false, false, 7, 7, 7, 7, step);
+    }
+
+    @Test
     void aReplicaThatIsBeingReplacedNeedNotApply() {
-        assertThat(checks(100, new GroupProgress(GROUP, false, true, 9, 9, 9, 7)))
+        assertThat(checks(100, new GroupProgress(GROUP, false, true, 9, 9, 9, 7, 3)))
                 .isEmpty();
     }
 
     @Test
     void aClosedGroupRaisesAnAlarmUnlessItIsBeingRemoved() {
-        var closed = new GroupProgress(GROUP, true, false, -1, -1, -1, -1);
+        var closed = new GroupProgress(GROUP, true, false, -1, -1, -1, -1, -1);
         assertThat(checks(1, closed)).isEmpty();
         assertThat(detector.check(List.of())).isEmpty();
 
@@ -116,7 +132,7 @@ class StallDetectorTest {
     }
 
     private static GroupProgress group(UUID id, long last, long flushed, long committed, long applied) {
-        return new GroupProgress(id, false, false, last, flushed, committed, applied);
+        return new GroupProgress(id, false, false, last, flushed, committed, applied, -1);
     }
 
     /** Runs {@code count} checks with the same progress, and returns the result of the last one. */

@@ -8,14 +8,14 @@ import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicatedStateMachine;
+import io.raftlog.raft.Steps;
 import io.raftlog.raft.host.RaftHost;
+import io.raftlog.raft.transport.PeerTransport;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
@@ -23,10 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,7 +56,6 @@ class UnexpectedCloseTest {
         }
     }
 
-    /** Ratis would spin on its apply thread, and the close would wait for that thread forever. */
     @Test
     void anApplyThatFailsWhileItsGroupClosesHaltsTheProcess() throws Exception {
         RaftMember alone = LoopbackMembers.alone();
@@ -71,7 +67,6 @@ class UnexpectedCloseTest {
             throw new IllegalStateException("a hole");
         })) {
             host.addGroup(GROUP, List.of(alone));
-            var division = host.raftServer().getDivision(RaftGroupId.valueOf(GROUP));
             propose(host, alone);
             assertThat(applying).succeedsWithin(DEADLINE);
             var close = new FutureTask<>(() -> {
@@ -81,7 +76,7 @@ class UnexpectedCloseTest {
 
             try {
                 new Thread(close).start();
-                await().until(UnexpectedCloseTest::aCloseWaitsForTheApplyThread);
+                await().until(UnexpectedCloseTest::aCloseWaits);
                 release.complete(null);
 
                 await().untilAsserted(() -> assertThat(halts)
@@ -89,30 +84,15 @@ class UnexpectedCloseTest {
                                 assertThat(halt).startsWith("apply of entry").contains("a hole")));
             } finally {
                 release.complete(null);
-                endApplyThread(division);
             }
             assertThat(close).succeedsWithin(DEADLINE);
         }
     }
 
-    private static boolean aCloseWaitsForTheApplyThread() {
-        return Thread.getAllStackTraces().values().stream()
-                .map(Arrays::toString)
-                .anyMatch(stack -> stack.contains("Thread.join") && stack.contains("stopAndJoin"));
-    }
-
-    /** A halt returns in this test, so the thread has to be told that nothing remains to be applied. */
-    private static void endApplyThread(RaftServer.Division division) throws ReflectiveOperationException {
-        Object updater = ((Supplier<?>) field(field(division, "state"), "stateMachineUpdater")).get();
-        @SuppressWarnings("unchecked")
-        var stopIndex = (AtomicReference<Long>) field(updater, "stopIndex");
-        stopIndex.set(-1L);
-    }
-
-    private static Object field(Object owner, String name) throws ReflectiveOperationException {
-        Field field = owner.getClass().getDeclaredField(name);
-        field.setAccessible(true);
-        return field.get(owner);
+    private static boolean aCloseWaits() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .anyMatch(thread ->
+                        thread.getName().startsWith("raft-host-close") && thread.getState() == Thread.State.WAITING);
     }
 
     @Test
@@ -164,7 +144,7 @@ class UnexpectedCloseTest {
     }
 
     @Test
-    void aRemovedLeaderKeepsItsLogOpenDuringAnEvent() throws Exception {
+    void aRemovedLeaderKeepsItsLogOpenDuringAStep() throws Exception {
         RaftMember alone = LoopbackMembers.alone();
         try (RaftHost host = start(alone, (position, command) -> command.duplicate())) {
             host.addGroup(GROUP, List.of(alone));
@@ -175,10 +155,9 @@ class UnexpectedCloseTest {
                 return GROUP;
             });
 
-            // Ratis handles a leader's events under this lock.
-            synchronized (division) {
+            try (var _ = Steps.of(host, GROUP).hold()) {
                 new Thread(removal).start();
-                await().until(() -> removal.isDone() || isCloseBlocked());
+                await().until(() -> removal.isDone() || aCloseWaits());
                 assertThat(division.getRaftLog().getEntries(0, 1)).hasSize(1);
             }
 
@@ -186,27 +165,39 @@ class UnexpectedCloseTest {
         }
     }
 
-    private static boolean isCloseBlocked() {
-        return Thread.getAllStackTraces().keySet().stream()
-                .anyMatch(thread ->
-                        thread.getName().startsWith("raft-host-close") && thread.getState() == Thread.State.BLOCKED);
-    }
-
     @Test
-    void aReplicaWhoseLockIsNeverReleasedHaltsTheProcess() throws Exception {
+    void aStepThatNeverEndsHaltsTheProcess() throws Exception {
         RaftMember alone = LoopbackMembers.alone();
         try (RaftHost host = start(alone, (position, command) -> command.duplicate())) {
             host.addGroup(GROUP, List.of(alone));
             assertThat(propose(host, alone)).succeedsWithin(DEADLINE);
-            var groups = new GroupProgressReader(host.raftServer(), host.activity(), group -> false);
+            var replicas = ((PeerTransport) host.raftServer().getServerRpc()).replicas();
+            var groups = new GroupProgressReader(host.raftServer(), replicas, host.activity(), group -> false);
 
             try (Watchdog watchdog = new Watchdog(groups::read, this::halt, 1, Watchdog::spendCpuSlice)) {
-                synchronized (host.raftServer().getDivision(RaftGroupId.valueOf(GROUP))) {
+                try (var _ = Steps.of(host, GROUP).hold()) {
                     watchdog.start();
                     await().untilAsserted(() -> assertThat(halts)
-                            .anySatisfy(halt -> assertThat(halt).contains("lock of the Raft server")));
+                            .anySatisfy(halt ->
+                                    assertThat(halt).contains("steps to run, and none ends", GROUP.toString())));
                 }
             }
+        }
+    }
+
+    @Test
+    void aStepThatThrowsHaltsTheProcess() throws Exception {
+        RaftMember alone = LoopbackMembers.alone();
+        try (RaftHost host = start(alone, (position, command) -> command.duplicate())) {
+            host.addGroup(GROUP, List.of(alone));
+
+            Steps.of(host, GROUP).replica().execute(() -> {
+                throw new IllegalStateException("a broken invariant");
+            });
+
+            await().untilAsserted(() -> assertThat(halts)
+                    .anySatisfy(
+                            halt -> assertThat(halt).contains("a step of the replica failed", "a broken invariant")));
         }
     }
 

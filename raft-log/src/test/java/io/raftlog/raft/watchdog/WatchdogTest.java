@@ -126,7 +126,7 @@ class WatchdogTest {
     private List<GroupProgress> read() {
         lock.lock();
         try {
-            return List.of(new GroupProgress(GROUP, false, false, 1_000, 1_000, 1_000, applied.get()));
+            return List.of(new GroupProgress(GROUP, false, false, 1_000, 1_000, 1_000, applied.get(), -1));
         } finally {
             lock.unlock();
         }

@@ -1,4 +1,4 @@
-package io.raftlog.raft.workaround;
+package io.raftlog.raft.owner;
 
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -7,9 +7,9 @@ import io.raftlog.log.disk.ForwardingDisk;
 import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.RaftMember;
+import io.raftlog.raft.Steps;
 import io.raftlog.raft.host.RaftHost;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** In a group of two, an entry needs the leader's force and the follower's reply. Either may come last. */
-class DirectCommitTest {
+class CommitTest {
     private static final UUID GROUP = new UUID(31, 5);
     private static final UUID OTHER_GROUP = new UUID(31, 6);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
@@ -62,7 +62,7 @@ class DirectCommitTest {
         }
     }
 
-    /** A deposed leader holds its lock while it forces a vote. */
+    /** A deposed leader runs no other step while it forces a vote. */
     @Test
     void aLateReplyToADeposedLeaderDelaysNoOtherGroup() throws IOException {
         try (RaftHost leader = start(members.get(0), false);
@@ -79,18 +79,12 @@ class DirectCommitTest {
                 await().until(() -> followerLog.getNextIndex() > index);
                 assertThat(leader.stepDown(GROUP)).succeedsWithin(DEADLINE);
 
-                synchronized (deposed) {
+                try (var _ = Steps.of(leader, GROUP).hold()) {
                     slowForce.complete(null);
                     await().until(() -> followerLog.getFlushIndex() >= index);
                     // The first reply may still overtake the late one, which shares its connection.
                     assertThat(submit(leader, OTHER_GROUP)).succeedsWithin(DEADLINE);
                     assertThat(submit(leader, OTHER_GROUP)).succeedsWithin(DEADLINE);
-                    // Both would succeed after a blocked reader too, once a new connection has replaced its own.
-                    assertThat(ManagementFactory.getThreadMXBean().dumpAllThreads(false, false))
-                            .filteredOn(thread -> thread.getThreadName().startsWith("raft-replies"))
-                            .isNotEmpty()
-                            .noneMatch(thread -> thread.getLockOwnerId()
-                                    == Thread.currentThread().threadId());
                 }
             } finally {
                 slowForce.complete(null);
