@@ -107,7 +107,14 @@ public final class BoundedAcceptor extends ChannelInboundHandlerAdapter {
      */
     public static void abort(Channel connection) {
         if (connection.isOpen()) {
-            connection.eventLoop().execute(() -> connection.unsafe().close(connection.newPromise()));
+            connection.eventLoop().execute(() -> {
+                if (connection.eventLoop().inEventLoop()) {
+                    connection.unsafe().close(connection.newPromise());
+                } else {
+                    // The connection has moved to another loop meanwhile.
+                    abort(connection);
+                }
+            });
         }
     }
 

@@ -55,7 +55,7 @@ final class SecurityMutants {
             new Mutant(
                     "M34",
                     "the Raft port accepts the certificate of another cluster's node",
-                    List.of(in(TRANSPORT + "PeerTls", "handshake")
+                    List.of(in(TRANSPORT + "PeerTls", "nodeOf")
                             .calls("java.lang.String", "equals")
                             .becomes(LOGIN + "LoginBugs#alwaysEqual")),
                     raftPort("onlyTheCertificateOfTheNodeThatIsClaimedOpensThePort", NOT_REFUSED)),

@@ -91,7 +91,8 @@ final class FrameDecoder {
         return filled < length ? null : finish(current);
     }
 
-    private @Nullable FrameKind readPrefix(ByteBuf in) throws IOException {
+    /** Returns the kind of the frame that begins with these bytes, and consumes none; null if more are needed. */
+    static @Nullable FrameKind peekKind(ByteBuf in) throws IOException {
         if (in.readableBytes() < Integer.BYTES) {
             return null;
         }
@@ -100,10 +101,16 @@ final class FrameDecoder {
             throw new IOException(
                     "a frame of " + declared + " bytes is not in " + Frame.HEADER_BYTES + ".." + Frame.MAX_BYTES);
         }
-        if (in.readableBytes() >= Frame.PREFIX_BYTES) {
+        return in.readableBytes() < Frame.PREFIX_BYTES
+                ? null
+                : FrameKind.ofId(in.getByte(in.readerIndex() + Integer.BYTES));
+    }
+
+    private @Nullable FrameKind readPrefix(ByteBuf in) throws IOException {
+        kind = peekKind(in);
+        if (kind != null) {
             length = in.readInt() - Frame.HEADER_BYTES;
-            kind = FrameKind.ofId(in.readByte());
-            call = in.readLong();
+            call = in.skipBytes(Byte.BYTES).readLong();
         }
         return kind;
     }

@@ -27,11 +27,13 @@ import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -68,7 +70,7 @@ final class FrameSocket implements Closeable {
                 if (value != null) {
                     result.complete(value);
                 }
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | Error e) {
                 result.completeExceptionally(e);
             }
             return result.isDone();
@@ -124,21 +126,26 @@ final class FrameSocket implements Closeable {
         }
     }
 
-    private CompletableFuture<?> register(EventLoop loop) throws IOException {
+    private CompletableFuture<@Nullable Void> register(EventLoop loop) {
         if (loop.isShuttingDown()) {
             channel.unsafe().closeForcibly();
-            throw new IOException("this node is stopping");
+            return CompletableFuture.failedFuture(new IOException("this node is stopping"));
         }
         return completion(loop.register(channel));
     }
 
     /** Continues on another event loop. No read or write may be in progress. */
     void moveTo(EventLoop loop) throws IOException {
-        await(completion(channel.deregister()));
-        await(register(loop));
-        if (closedHere) {
-            close();
-        }
+        // The old loop hands the channel over itself, so that it cannot be closing it meanwhile.
+        await(CompletableFuture.completedFuture(loop).thenComposeAsync(this::handOver, channel.eventLoop()));
+    }
+
+    private CompletableFuture<@Nullable Void> handOver(EventLoop next) {
+        return completion(channel.deregister()).thenCompose(deregistered -> {
+            // Netty tells no handler of a close between two loops.
+            inbound.unpool();
+            return channel.isOpen() ? register(next) : CompletableFuture.failedFuture(new ClosedChannelException());
+        });
     }
 
     /** Charges the frames of an accepted connection to a budget. */
@@ -172,6 +179,10 @@ final class FrameSocket implements Closeable {
         var tls = new SslHandler(engine, Thread::startVirtualThread);
         tls.setHandshakeTimeoutMillis(0);
         await(onLoop(() -> {
+            if (!channel.isActive()) {
+                // The handler would miss the end of the connection, and wait.
+                throw new CompletionException(new ClosedChannelException());
+            }
             ByteBuf early = inbound.unread;
             inbound.unread = Unpooled.EMPTY_BUFFER;
             channel.config().setAutoRead(true);
@@ -211,9 +222,7 @@ final class FrameSocket implements Closeable {
 
     /** Blocks until the next frame begins, and returns its kind. The frame stays unread. */
     FrameKind peekKind() throws IOException {
-        return read(unread -> unread.readableBytes() > Integer.BYTES
-                ? FrameKind.ofId(unread.getByte(unread.readerIndex() + Integer.BYTES))
-                : null);
+        return read(FrameDecoder::peekKind);
     }
 
     /** Handles the frames that a connection receives. */
@@ -274,9 +283,10 @@ final class FrameSocket implements Closeable {
         await(completion(channel.writeAndFlush(bytes)));
     }
 
-    /** The bytes that must leave before the connection takes more without piling them up; 0 if it does. */
+    /** The bytes that must leave before the connection takes more without piling them up; 0 if it does, or is closed. */
     long backlogBytes() {
-        return channel.bytesBeforeWritable();
+        long bytes = channel.bytesBeforeWritable();
+        return bytes == Long.MAX_VALUE ? 0 : bytes;
     }
 
     boolean isClosed() {
@@ -292,12 +302,10 @@ final class FrameSocket implements Closeable {
     @Override
     public void close() {
         closedHere = true;
-        if (channel.isRegistered()) {
-            try {
-                BoundedAcceptor.abort(channel);
-            } catch (RejectedExecutionException ended) {
-                // The loop has closed its channels.
-            }
+        try {
+            BoundedAcceptor.abort(channel);
+        } catch (RejectedExecutionException ended) {
+            // The loop has closed its channels.
         }
     }
 
@@ -309,7 +317,7 @@ final class FrameSocket implements Closeable {
         }
     }
 
-    private static CompletableFuture<?> completion(io.netty.util.concurrent.Future<?> operation) {
+    private static CompletableFuture<@Nullable Void> completion(io.netty.util.concurrent.Future<?> operation) {
         var done = new CompletableFuture<@Nullable Void>();
         operation.addListener(ended -> {
             if (ended.isSuccess()) {
@@ -337,7 +345,11 @@ final class FrameSocket implements Closeable {
     private static IOException asIoException(Throwable failure) {
         Throwable cause =
                 failure instanceof DecoderException && failure.getCause() != null ? failure.getCause() : failure;
-        return cause instanceof IOException io ? io : new IOException(cause);
+        return switch (cause) {
+            case ClosedChannelException withoutMessage -> new SocketException("the connection is closed");
+            case IOException io -> io;
+            default -> new IOException(cause);
+        };
     }
 
     /** Keeps the received bytes until a reader takes them. Confined to the event loop. */
@@ -356,7 +368,7 @@ final class FrameSocket implements Closeable {
 
         @Override
         public void channelWritabilityChanged(ChannelHandlerContext context) {
-            if (channel.isWritable() && unread.isReadable()) {
+            if (channel.isWritable()) {
                 resume();
             }
         }
@@ -371,10 +383,14 @@ final class FrameSocket implements Closeable {
         public void channelInactive(ChannelHandlerContext context) {
             end = end == null ? new EOFException("the connection was closed") : end;
             // The last frames may still be read, but nobody is bound to release their pooled buffer.
+            unpool();
+            serve();
+        }
+
+        void unpool() {
             ByteBuf pooled = unread;
             unread = Unpooled.wrappedBuffer(ByteBufUtil.getBytes(pooled));
             pooled.release();
-            serve();
         }
 
         void serve() {

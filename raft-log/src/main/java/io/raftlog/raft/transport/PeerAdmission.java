@@ -4,7 +4,8 @@ import io.raftlog.common.ThrottledLog;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.ClusterNodes;
 import io.raftlog.raft.RemoteFailureException;
-import io.raftlog.raft.RemoteGroupState;
+import io.raftlog.raft.owner.OwnedReplica;
+import io.raftlog.raft.owner.OwnedReplicas;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -35,12 +36,14 @@ final class PeerAdmission {
     private final Incarnations incarnations = new Incarnations();
     private final ClusterNodes nodes;
     private final RaftServer server;
+    private final OwnedReplicas replicas;
     private final PeerTls tls;
 
     /** Refusals are logged at INFO level, because they are normal while a node joins. */
     private final ThrottledLog refusals = new ThrottledLog(LOG::info, System::nanoTime);
 
-    PeerAdmission(ClusterNodes nodes, RaftServer server) {
+    PeerAdmission(ClusterNodes nodes, RaftServer server, OwnedReplicas replicas) {
+        this.replicas = replicas;
         this.nodes = nodes;
         this.server = server;
         this.tls = new PeerTls(nodes.clusterId(), nodes.security());
@@ -250,17 +253,10 @@ final class PeerAdmission {
         return nodes.contains(nodeId)
                 || nodes.metadataGroup()
                         .map(RaftGroupId::valueOf)
-                        .filter(group -> GroupProbe.at(server, group) != RemoteGroupState.ABSENT)
-                        .filter(group -> isVoter(nodeId, group))
+                        .flatMap(replicas::find)
+                        .map(OwnedReplica::division)
+                        .filter(replica -> replica.getInfo().isAlive() && isVoter(nodeId, replica))
                         .isPresent();
-    }
-
-    private boolean isVoter(int nodeId, RaftGroupId group) {
-        try {
-            return isVoter(nodeId, server.getDivision(group));
-        } catch (IOException closed) {
-            return false;
-        }
     }
 
     private static boolean isVoter(int nodeId, RaftServer.Division replica) {

@@ -108,6 +108,8 @@ final class PeerCalls implements PeerListener.Handshakes {
         Handshake caller = admission.accept(connection, methods::holderOf);
         Executor inOrder = MoreExecutors.newSequentialExecutor(blockingExecutor);
         return new PeerListener.Calls() {
+            private volatile boolean inMethod;
+
             @Override
             public CompletableFuture<Frame.Payload> handle(FrameKind kind, ByteString payload) throws IOException {
                 admission.requireAdmitted(caller, connection);
@@ -115,7 +117,21 @@ final class PeerCalls implements PeerListener.Handshakes {
                         ? CompletableFuture.supplyAsync(() -> tryHandle(caller, kind, payload), inOrder)
                                 .thenCompose(result -> result)
                         : tryHandle(caller, kind, payload);
+                if (kind == FrameKind.CALL) {
+                    // A response may be large. If calls were queued, their responses would pile up for a caller that
+                    // reads none.
+                    inMethod = true;
+                    inOrder.execute(() -> {
+                        inMethod = false;
+                        connection.resume();
+                    });
+                }
                 return reply.whenComplete((result, failure) -> logIfInvalid(caller, kind, failure));
+            }
+
+            @Override
+            public boolean isBusy() {
+                return inMethod;
             }
 
             @Override

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.thirdparty.com.google.common.base.Ascii;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.slf4j.Logger;
@@ -47,6 +47,11 @@ final class PeerListener implements Closeable {
     interface Calls {
         /** Handles a call on the connection's event loop, in order of arrival. Must not block. */
         CompletableFuture<Frame.Payload> handle(FrameKind kind, ByteString payload) throws IOException;
+
+        /** Whether the next call must stay unread. The handler calls {@link FrameSocket#resume} when that ends. */
+        default boolean isBusy() {
+            return false;
+        }
 
         /**
          * Whether the caller claims the id of a node of the cluster. The connections of other callers are evicted
@@ -91,8 +96,8 @@ final class PeerListener implements Closeable {
     private final EventLoops loops;
     private final Channel listener;
 
-    /** Limits the threads, because that of an evicted connection may still wait for another node, or for a handler. */
-    private final Semaphore threads;
+    /** The threads have a limit of their own, because that of an evicted connection may still wait for another node, or for a handler. */
+    private final AtomicInteger threads = new AtomicInteger();
 
     private final Set<FrameSocket> connections = ConcurrentHashMap.newKeySet();
 
@@ -114,7 +119,6 @@ final class PeerListener implements Closeable {
         this.tls = tls;
         this.handshakes = handshakes;
         this.loops = loops;
-        this.threads = new Semaphore(2 * budgets.peerConnections().limit());
         this.listener = BoundedAcceptor.bind(
                 new NodeAddress(address.getHostString(), address.getPort()),
                 loops.peers(),
@@ -147,9 +151,10 @@ final class PeerListener implements Closeable {
                     connections.remove(socket);
                     backlogs.remove(socket);
                 });
-                if (closed || !threads.tryAcquire()) {
+                if (closed || threads.get() >= 2 * budgets.peerConnections().limit()) {
                     socket.close();
                 } else {
+                    threads.incrementAndGet();
                     DaemonThreads.start("raft-calls-" + socket.remoteAddress().getPort(), () -> serve(socket, budget));
                 }
             }
@@ -163,9 +168,8 @@ final class PeerListener implements Closeable {
             Calls calls = handshakes.accept(socket);
             unidentified.remove(socket);
             FrameKind first = socket.peekKind();
-            budget.markUsed(calls.isKnownNode());
             if (first == FrameKind.STREAM) {
-                serveStream(calls, socket);
+                serveStream(calls, socket, budget);
                 socket.close();
                 return;
             }
@@ -180,7 +184,7 @@ final class PeerListener implements Closeable {
             end(socket, e);
         } finally {
             unidentified.remove(socket);
-            threads.release();
+            threads.decrementAndGet();
         }
     }
 
@@ -194,9 +198,10 @@ final class PeerListener implements Closeable {
         }
     }
 
-    private static void serveStream(Calls calls, FrameSocket socket) throws IOException {
+    private static void serveStream(Calls calls, FrameSocket socket, ConnectionBudget budget) throws IOException {
         socket.setTimeout(STREAM_TIMEOUT);
         Frame request = socket.read();
+        budget.markUsed(calls.isKnownNode());
         try {
             calls.serveStream(request.bytes(), socket);
         } catch (IOException | RuntimeException e) {
@@ -210,10 +215,10 @@ final class PeerListener implements Closeable {
         }
     }
 
-    /** Pauses while the caller does not read its replies. */
+    /** Pauses while the caller does not read its replies, or the handler is busy. */
     private void read(Calls calls, FrameSocket socket, ConnectionBudget budget, FrameDecoder decoder, ByteBuf unread)
             throws IOException {
-        while (!socket.isClosed() && socket.backlogBytes() == 0) {
+        while (!socket.isClosed() && socket.backlogBytes() == 0 && !calls.isBusy()) {
             try {
                 Frame request = decoder.next(unread, budget);
                 if (request == null) {

@@ -190,8 +190,13 @@ final class PeerTls {
                 .map(X509Certificate.class::cast)
                 .toList();
         socket.certify(nodeOf(chain.getFirst()));
-        encrypted.put(socket, keys.trust(chain));
+        trackEncrypted(socket, keys.trust(chain));
         limiter.exempt(socket.remoteAddress().getAddress());
+    }
+
+    /** Makes {@link #closeForbidden} apply to an encrypted connection. */
+    private void trackEncrypted(FrameSocket socket, NodeKeys.Trust trust) {
+        encrypted.put(socket, trust);
     }
 
     /** Returns the id of the node of this cluster that the other end has proved to be. */

@@ -117,7 +117,7 @@ public final class PeerTransport implements RaftServerRpc, RaftServerAsynchronou
         this.loops = settings.loops();
         this.replicas = settings.replicas();
         this.activity = settings.activity();
-        this.admission = new PeerAdmission(settings.nodes(), server);
+        this.admission = new PeerAdmission(settings.nodes(), server, replicas);
 
         this.peers = new Peers(settings.routes(), admission, loops);
         this.methods = new PeerMethods(peers, admission);

@@ -11,9 +11,7 @@ import io.raftlog.model.PeerRoutes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -233,16 +231,16 @@ final class Peers {
         }
     }
 
-    private record Waiting(FrameKind kind, Frame.Payload payload, CompletableFuture<ByteString> reply) {}
+    private record Waiting(FrameKind kind, Frame.Payload payload) {}
 
     private final class Peer {
         private final EventLoop loop;
         private final RaftPeerId id;
         private final InetSocketAddress address;
         private volatile @Nullable PeerConnection connection;
-        /** The calls that wait for the attempt to connect, in their order; null unless one is in progress. */
+        /** The calls that wait for the attempt to connect, by their reply and in their order; null unless one is in progress. */
         @GuardedBy("this")
-        private @Nullable List<Waiting> waiting;
+        private @Nullable Map<CompletableFuture<ByteString>, Waiting> waiting;
         /** The last attempt to connect, if it failed; otherwise null. */
         private volatile @Nullable Refusal refused;
         /** Whether this peer must not connect any more: its address has changed, or this node is stopping. */
@@ -284,61 +282,71 @@ final class Peers {
                 if (refusal != null) {
                     return CompletableFuture.failedFuture(refusal);
                 }
-                waiting = new ArrayList<>();
+                waiting = new LinkedHashMap<>();
                 DaemonThreads.start("raft-connect-" + id, this::connect);
             }
             if (waiting.size() >= MAX_WAITING_CALLS) {
                 return CompletableFuture.failedFuture(new IOException(
                         "the call was not sent: " + MAX_WAITING_CALLS + " calls to " + id + " are waiting"));
             }
-            var call = new Waiting(kind, payload, new CompletableFuture<>());
-            waiting.add(call);
+            var reply = new CompletableFuture<ByteString>();
+            waiting.put(reply, new Waiting(kind, payload));
+            reply.whenComplete((bytes, failure) -> withdraw(reply));
             CompletableFuture.delayedExecutor(CONNECT_ATTEMPT_TIMEOUT_MS, TimeUnit.MILLISECONDS, Runnable::run)
-                    .execute(() -> giveUp(call));
-            return call.reply();
+                    .execute(() -> giveUp(reply));
+            return reply;
+        }
+
+        /** Returns false if the call no longer waits. */
+        private synchronized boolean withdraw(CompletableFuture<ByteString> reply) {
+            return waiting != null && waiting.remove(reply) != null;
         }
 
         /** An attempt can take longer than a call should wait, for example in its first lookup of a name. */
-        private void giveUp(Waiting call) {
-            synchronized (this) {
-                if (waiting == null || !waiting.remove(call)) {
-                    return;
-                }
+        private void giveUp(CompletableFuture<ByteString> reply) {
+            if (withdraw(reply)) {
+                reply.completeExceptionally(new IOException(
+                        "no response within " + CONNECT_ATTEMPT_TIMEOUT_MS + " ms", new TimeoutException()));
             }
-            call.reply()
-                    .completeExceptionally(new IOException(
-                            "no response within " + CONNECT_ATTEMPT_TIMEOUT_MS + " ms", new TimeoutException()));
         }
 
         /** Ends the attempt to connect. The waiting calls are sent before the connection takes any other. */
         private void settle(@Nullable PeerConnection next, Function<Waiting, CompletableFuture<ByteString>> send) {
-            Map<Waiting, CompletableFuture<ByteString>> sent = new LinkedHashMap<>();
+            Map<CompletableFuture<ByteString>, CompletableFuture<ByteString>> sent = new LinkedHashMap<>();
             synchronized (this) {
-                Objects.requireNonNull(waiting).stream()
-                        .filter(call -> !call.reply().isDone())
-                        .forEach(call -> sent.put(call, send.apply(call)));
+                Objects.requireNonNull(waiting).forEach((reply, call) -> sent.put(reply, send.apply(call)));
                 waiting = null;
                 connection = next;
             }
-            sent.forEach((call, reply) -> reply.whenComplete((bytes, failure) -> {
+            sent.forEach((reply, outcome) -> outcome.whenComplete((bytes, failure) -> {
                 if (failure == null) {
-                    call.reply().complete(bytes);
+                    reply.complete(bytes);
                 } else {
-                    call.reply().completeExceptionally(failure);
+                    reply.completeExceptionally(failure);
                 }
             }));
         }
 
-        private void connect() {
-            long startNanos = System.nanoTime();
+        private void use(PeerConnection next) throws IOException {
             try {
-                PeerConnection next = PeerConnection.to(address, id.toString(), admission.tls(), loop);
                 next.identify(admission);
                 if (refused != null) {
                     LOG.info("connected to {}", id);
                     refused = null;
                 }
-                settle(next, call -> next.call(call.kind(), call.payload()));
+                // A call from the loop is written at once, and would overtake the calls that another thread has queued.
+                CompletableFuture.runAsync(() -> settle(next, call -> next.call(call.kind(), call.payload())), loop)
+                        .join();
+            } catch (RuntimeException | Error e) {
+                next.close(new IOException(e));
+                throw e;
+            }
+        }
+
+        private void connect() {
+            long startNanos = System.nanoTime();
+            try {
+                use(PeerConnection.to(address, id.toString(), admission.tls(), loop));
                 if (closed || ended) {
                     close("the connection is no longer needed");
                 }
