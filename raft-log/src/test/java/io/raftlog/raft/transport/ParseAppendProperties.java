@@ -14,6 +14,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.raftlog.LogProtoUtils;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /** Tests which parts of a parsed append share the frame's array, by overwriting that array. */
@@ -45,6 +46,16 @@ class ParseAppendProperties {
                         .getStateMachineData()
                         .byteAt(0))
                 .isOne();
+    }
+
+    @Example
+    void unknownFieldsAreDropped() throws IOException {
+        AppendEntriesRequestProto known = append(List.of(10));
+        ByteString unknown =
+                UnknownFieldSet.Field.newBuilder().addVarint(1).build().toByteString(999);
+
+        assertThat(RaftMessages.parseAppend(known.toByteString().concat(unknown)))
+                .isEqualTo(known);
     }
 
     /** @param dataBytes the size of each entry's data; 0 for a configuration entry */

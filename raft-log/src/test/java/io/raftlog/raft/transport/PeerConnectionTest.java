@@ -5,10 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.budget.NodeBudgets;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.raft.RemoteFailureException;
-import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -22,7 +21,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -30,6 +28,7 @@ import org.junit.jupiter.api.Test;
 class PeerConnectionTest {
     private static final Duration DEADLINE = Duration.ofSeconds(30);
 
+    private final EventLoops loops = new EventLoops(1);
     private final List<AutoCloseable> opened = new ArrayList<>();
 
     @AfterEach
@@ -37,6 +36,7 @@ class PeerConnectionTest {
         for (AutoCloseable closeable : opened) {
             closeable.close();
         }
+        loops.release();
     }
 
     @Test
@@ -124,30 +124,21 @@ class PeerConnectionTest {
 
     @Test
     void aReplyOfAnUnknownKindFailsOnlyItsCall() throws Exception {
-        var later = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        opened.add(later);
-        CompletableFuture<Void> served = CompletableFuture.runAsync(() -> {
-            try (Socket socket = later.accept();
-                    var in = new DataInputStream(socket.getInputStream())) {
-                Preamble.check(in);
-                for (FrameKind kind : List.of(FrameKind.UNKNOWN, FrameKind.REPLY)) {
-                    Frame call = Frame.readFrom(in, Frame.Memory.UNLIMITED);
-                    CodedOutputStream out = CodedOutputStream.newInstance(socket.getOutputStream(), 64);
-                    new Frame(kind, call.call(), call.payload()).writeTo(out);
-                    out.flush();
-                }
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        });
-        PeerConnection connection =
-                PeerConnection.to((InetSocketAddress) later.getLocalSocketAddress(), "n2", FakeServer.PLAIN);
+        try (ServerSocket later = Wire.listen()) {
+            PeerConnection connection = connect(Wire.addressOf(later));
+            CompletableFuture<ByteString> first = connection.call(FrameKind.PROBE, number(1));
+            CompletableFuture<ByteString> second = connection.call(FrameKind.PROBE, number(2));
 
-        assertThatThrownBy(() -> get(connection.call(FrameKind.PROBE, number(1))))
-                .hasCauseInstanceOf(RemoteFailureException.class);
-        assertThat(get(connection.call(FrameKind.PROBE, number(2))))
-                .isEqualTo(number(2).bytes());
-        served.get(DEADLINE.toSeconds(), TimeUnit.SECONDS);
+            try (Socket socket = Wire.accept(later)) {
+                for (FrameKind kind : List.of(FrameKind.UNKNOWN, FrameKind.REPLY)) {
+                    Frame call = Wire.read(socket);
+                    Wire.write(socket, new Frame(kind, call.call(), call.payload()));
+                }
+            }
+
+            assertThatThrownBy(() -> get(first)).hasCauseInstanceOf(RemoteFailureException.class);
+            assertThat(get(second)).isEqualTo(number(2).bytes());
+        }
     }
 
     @Test
@@ -188,7 +179,11 @@ class PeerConnectionTest {
         for (CompletableFuture<ByteString> call : calls) {
             assertThat(call).failsWithin(DEADLINE).withThrowableOfType(ExecutionException.class);
         }
-        assertThat(connection.call(FrameKind.APPEND, number(1))).failsWithin(DEADLINE);
+        await().pollDelay(Duration.ZERO)
+                .untilAsserted(() -> assertThat(connection.call(FrameKind.APPEND, number(1)))
+                        .failsWithin(DEADLINE)
+                        .withThrowableThat()
+                        .withMessageContaining("broke"));
     }
 
     @Test
@@ -253,15 +248,21 @@ class PeerConnectionTest {
     private PeerListener listen(PeerListener.Calls calls) throws IOException {
         var listener = PeerListener.open(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                FakeServer.PLAIN,
+                Wire.PLAIN,
                 socket -> calls,
-                NodeBudgets.ofHeap());
+                NodeBudgets.ofHeap(),
+                loops);
         opened.add(listener);
         return listener;
     }
 
     private PeerConnection connect(PeerListener listener) throws IOException {
-        PeerConnection connection = PeerConnection.to(listener.address(), "n2", FakeServer.PLAIN);
+        return connect(listener.address());
+    }
+
+    private PeerConnection connect(InetSocketAddress address) throws IOException {
+        PeerConnection connection =
+                PeerConnection.to(address, "n2", Wire.PLAIN, loops.data().next());
         opened.add(() -> connection.close(new IOException("the test is over")));
         return connection;
     }

@@ -2,10 +2,12 @@ package io.raftlog.raft.transport;
 
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.budget.MemoryPool;
 import io.raftlog.budget.NodeBudgets;
 import io.raftlog.common.DaemonThreads;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -15,14 +17,11 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -39,6 +38,7 @@ class PeerListenerTest {
     private static final int MANY_CALLS = 1_000_000;
     private final NodeBudgets budgets = NodeBudgets.of(384 << 20, Integer.MAX_VALUE, NodeBudgets.Settings.DEFAULT);
     private final ExecutorService slow = Executors.newFixedThreadPool(4);
+    private final EventLoops loops = new EventLoops(1);
     private final AtomicInteger handled = new AtomicInteger();
     private final List<AutoCloseable> opened = new ArrayList<>();
 
@@ -48,24 +48,31 @@ class PeerListenerTest {
             closeable.close();
         }
         slow.shutdownNow();
+        try {
+            await().alias("the release of all slots")
+                    .pollDelay(Duration.ZERO)
+                    .atMost(DEADLINE)
+                    .until(() -> budgets.peerConnections().usage().open()
+                                    + budgets.peerConnections().closing()
+                            == 0);
+        } finally {
+            loops.release();
+        }
     }
 
     @Test
     void aClientThatReadsNoRepliesIsPausedAndThenDisconnected() throws Exception {
-        var inFlight = new Semaphore(8);
         PeerListener listener = listen((kind, payload) -> {
-            inFlight.acquireUninterruptibly();
             handled.incrementAndGet();
-            return CompletableFuture.supplyAsync(
-                    () -> {
-                        inFlight.release();
-                        return LARGE;
-                    },
-                    slow);
+            return CompletableFuture.completedFuture(LARGE);
         });
         Socket client = connect(listener);
         Thread caller = new Thread(() -> sendCalls(client, MANY_CALLS));
         caller.start();
+        await().until(() -> handled.get() > 0);
+        assertThat(node(listener).call(FrameKind.PROBE, zeros(0)))
+                .as("another node on the same loop")
+                .succeedsWithin(DEADLINE);
 
         await().until(() -> {
             listener.closeStuckFor(TimeUnit.SECONDS.toNanos(1));
@@ -74,16 +81,12 @@ class PeerListenerTest {
 
         // The listener stops reading once the socket buffers are full and some replies are queued.
         assertThat(handled.get()).isLessThan(1_000);
-        assertThat(slow.invokeAll(Collections.nCopies(4, () -> "free"), DEADLINE.toSeconds(), TimeUnit.SECONDS))
-                .allMatch(Future::isDone)
-                .noneMatch(Future::isCancelled);
     }
 
     @Test
     void aClientThatReadsItsRepliesMayCallWithoutLimit() throws Exception {
         PeerListener listener = listen((kind, payload) -> CompletableFuture.supplyAsync(() -> LARGE, slow));
-        PeerConnection caller = PeerConnection.to(listener.address(), "n2", FakeServer.PLAIN);
-        opened.add(() -> caller.close(new IOException("the test is over")));
+        PeerConnection caller = node(listener);
 
         List<CompletableFuture<ByteString>> replies = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
@@ -102,7 +105,8 @@ class PeerListenerTest {
         assertThat(established.call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
 
         for (int i = 0; i < 2 * budgets.peerConnections().limit(); i++) {
-            connect(listener);
+            // The beginning of a frame is no call yet.
+            connect(listener).getOutputStream().write(Wire.bytesOf(new Frame(FrameKind.PROBE, 1, LARGE)), 0, i % 20);
         }
 
         assertThat(node(listener).call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
@@ -119,7 +123,7 @@ class PeerListenerTest {
         var known = new AtomicBoolean(true);
         var listener = PeerListener.open(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                FakeServer.PLAIN,
+                Wire.PLAIN,
                 socket -> new PeerListener.Calls() {
                     private final boolean knownNode = known.get();
 
@@ -133,7 +137,8 @@ class PeerListenerTest {
                         return knownNode;
                     }
                 },
-                budgets);
+                budgets,
+                loops);
         opened.add(listener);
         PeerConnection established = node(listener);
         assertThat(established.call(FrameKind.PROBE, zeros(0))).succeedsWithin(DEADLINE);
@@ -208,27 +213,79 @@ class PeerListenerTest {
     }
 
     @Test
-    void evictedConnectionsThatKeepTheirThreadsPauseAccepting() throws Exception {
-        var blocked = new CompletableFuture<Void>();
-        opened.add(() -> blocked.complete(null));
-        PeerListener listener = listen((kind, payload) -> {
-            handled.incrementAndGet();
-            blocked.join();
-            return CompletableFuture.completedFuture(zeros(0));
+    void aFrameThatWaitsForMemoryIsReadOnceThereIsSome() throws Exception {
+        PeerConnection node =
+                node(listen((kind, payload) -> CompletableFuture.completedFuture(new Frame.Payload.Bytes(payload))));
+        MemoryPool memory = budgets.peerFrames();
+
+        // A wait is short, so a slow machine may need several attempts.
+        await().atMost(DEADLINE).ignoreException(ExecutionException.class).until(() -> {
+            MemoryPool.Lease overdraft = memory.lease(this);
+            MemoryPool.Lease rest = memory.lease(this);
+            assertThat(overdraft.reserve(memory.capacity(), 0, () -> {})).isTrue();
+            rest.resize(memory.capacity());
+            CompletableFuture<ByteString> reply = node.call(FrameKind.APPEND, zeros(2 << 20));
+            await().pollInterval(Duration.ofMillis(1))
+                    .until(() -> memory.usage().waiting() == 1 || reply.isDone());
+            overdraft.release();
+            rest.release();
+            return reply.get().size() == 2 << 20;
         });
-        int limit = budgets.peerConnections().limit();
-        int threads = limit + limit / 2 + 1;
-        for (int i = 1; i <= threads; i++) {
-            int calls = i;
-            sendCalls(connect(listener), 1);
-            await().pollInterval(Duration.ofMillis(1)).until(() -> handled.get() == calls);
+
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
+    void aConnectionThatEndsAtAnyByteKeepsNoMemoryAndNoSlot() throws Exception {
+        PeerListener listener = listen((kind, payload) -> CompletableFuture.completedFuture(zeros(0)));
+
+        for (FrameKind kind : List.of(FrameKind.APPEND, FrameKind.CALL, FrameKind.STREAM)) {
+            byte[] frame = Wire.bytesOf(new Frame(kind, 1, zeros(5)));
+            for (int cut = 0; cut <= frame.length; cut++) {
+                try (Socket caller = connect(listener)) {
+                    caller.getOutputStream().write(frame, 0, cut);
+                    caller.shutdownOutput();
+                    caller.getInputStream().transferTo(OutputStream.nullOutputStream());
+                }
+            }
         }
 
-        CompletableFuture<ByteString> waiting = node(listener).call(FrameKind.PROBE, zeros(0));
+        await().until(() -> budgets.peerFrames().usedBytes() == 0
+                && budgets.peerConnections().usage().open() == 0);
+    }
 
-        await().during(Duration.ofMillis(100)).until(() -> handled.get() == threads);
+    /** The limit of connections grows with the cluster, and each node's stream of heartbeats has a thread. */
+    @Test
+    void evictedConnectionsKeepAtMostAsManyThreadsAsThereAreSlotsNow() throws Exception {
+        var blocked = new CompletableFuture<Void>();
+        opened.add(() -> blocked.complete(null));
+        var listener = PeerListener.open(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                Wire.PLAIN,
+                socket -> {
+                    handled.incrementAndGet();
+                    blocked.join();
+                    return (kind, payload) -> CompletableFuture.completedFuture(zeros(0));
+                },
+                budgets,
+                loops);
+        opened.add(listener);
+        budgets.admitPeers(budgets.peerConnections().limit() / 4);
+        int threads = 2 * budgets.peerConnections().limit();
+        for (int i = 1; i <= threads; i++) {
+            int connections = i;
+            connect(listener);
+            await().pollInterval(Duration.ofMillis(1)).until(() -> handled.get() == connections);
+        }
+
+        assertThatThrownBy(() -> node(listener).call(FrameKind.PROBE, zeros(0)).get())
+                .isInstanceOfAny(IOException.class, ExecutionException.class);
+
+        assertThat(handled).hasValue(threads);
         blocked.complete(null);
-        assertThat(waiting).succeedsWithin(DEADLINE);
+        await().ignoreExceptions()
+                .until(() ->
+                        node(listener).call(FrameKind.PROBE, zeros(0)).get().isEmpty());
     }
 
     @Test
@@ -266,11 +323,12 @@ class PeerListenerTest {
     void aLargeFrameInPlaceOfTheHandshakeClosesTheConnectionUnread() throws Exception {
         var listener = PeerListener.open(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                FakeServer.PLAIN,
+                Wire.PLAIN,
                 socket -> {
                     throw new IllegalStateException("has read " + socket.read());
                 },
-                budgets);
+                budgets,
+                loops);
         opened.add(listener);
         Socket stranger = connect(listener);
         stranger.setSoTimeout(10_000);
@@ -285,7 +343,7 @@ class PeerListenerTest {
     }
 
     private PeerConnection node(PeerListener listener) throws IOException {
-        PeerConnection node = PeerConnection.to(listener.address(), "n2", FakeServer.PLAIN);
+        PeerConnection node = PeerConnection.to(listener.address(), "n2", Wire.PLAIN, loops.peers());
         opened.add(() -> node.close(new IOException("the test is over")));
         return node;
     }
@@ -305,16 +363,18 @@ class PeerListenerTest {
 
     private PeerListener listen(PeerListener.Calls calls) throws IOException {
         var listener = PeerListener.open(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), FakeServer.PLAIN, socket -> calls, budgets);
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                Wire.PLAIN,
+                socket -> calls,
+                budgets,
+                loops);
         opened.add(listener);
         return listener;
     }
 
     private Socket connect(PeerListener listener) throws IOException {
-        var socket =
-                new Socket(InetAddress.getLoopbackAddress(), listener.address().getPort());
+        Socket socket = Wire.connect(listener.address());
         opened.add(socket);
-        Preamble.write(socket.getOutputStream());
         return socket;
     }
 }

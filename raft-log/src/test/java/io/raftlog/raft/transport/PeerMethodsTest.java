@@ -12,12 +12,12 @@ import com.google.protobuf.ListValue;
 import com.google.protobuf.StringValue;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.Value;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.model.NodeAddress;
-import io.raftlog.raft.DirectoryEpoch;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteFailureException;
-import java.io.DataInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -30,10 +30,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -48,8 +47,9 @@ class PeerMethodsTest {
     private static final PeerPort.Method<StringValue, StringValue> ECHO =
             new PeerPort.Method<>("echo", StringValue.parser(), StringValue.parser());
 
-    private final PeerTransport local = PeerTransportTest.transportOf("n1", new CompletableFuture<>());
-    private final PeerTransport remote = PeerTransportTest.transportOf("n2", new CompletableFuture<>());
+    private final EventLoops loops = new EventLoops(1);
+    private final PeerTransport local = PeerTransportTest.transportOf("n1", loops);
+    private final PeerTransport remote = PeerTransportTest.transportOf("n2", loops);
     private final PeerPort port = local.port();
 
     @BeforeEach
@@ -62,6 +62,7 @@ class PeerMethodsTest {
     void stop() throws IOException {
         local.close();
         remote.close();
+        loops.release();
     }
 
     @Test
@@ -125,12 +126,64 @@ class PeerMethodsTest {
         methods.serveCalls(ECHO, request -> response);
         ByteString call = ByteString.copyFromUtf8("\4echo");
         for (int i = 0; i < PeerMethods.MAX_PENDING_CALLS; i++) {
-            methods.handleCall(FakeServer.CALLER, call);
+            methods.handleCall(Wire.handshakeOf(1), call);
         }
 
-        assertThatThrownBy(() -> methods.handleCall(FakeServer.CALLER, call)).hasMessageContaining("overloaded");
+        assertThatThrownBy(() -> methods.handleCall(Wire.handshakeOf(1), call)).hasMessageContaining("overloaded");
         response.complete(StringValue.of("done"));
-        assertThat(methods.handleCall(FakeServer.CALLER, call)).isCompleted();
+        assertThat(methods.handleCall(Wire.handshakeOf(1), call)).isCompleted();
+    }
+
+    /** Replies are not charged to a budget, and a small call may have a large one. */
+    @Test
+    void theCallsOfANodeThatReadsNoRepliesWaitUntilItDoes() throws IOException {
+        int calls = 500;
+        var handled = new AtomicInteger();
+        var large = StringValue.of("x".repeat(64 << 10));
+        remote.port().serveCalls(ECHO, request -> {
+            handled.incrementAndGet();
+            return CompletableFuture.completedFuture(large);
+        });
+        var burst = new ByteArrayOutputStream();
+        for (int call = 0; call < calls; call++) {
+            burst.write(Wire.bytesOf(Frame.ofText(FrameKind.CALL, call, "\4echo")));
+        }
+
+        try (Socket caller = Wire.connect(remote.getInetSocketAddress())) {
+            Wire.write(caller, Wire.identify(3));
+            assertThat(Wire.read(caller).kind()).isEqualTo(FrameKind.REPLY);
+            burst.writeTo(caller.getOutputStream());
+            for (int i = 0; i < calls / 2; i++) {
+                assertThat(echo("another node")).succeedsWithin(DEADLINE);
+                handled.decrementAndGet();
+            }
+
+            for (int call = 0; call < calls; call++) {
+                // The sockets' buffers hold a few megabytes.
+                assertThat(handled.get() - call).isLessThan(calls / 2);
+                assertThat(Wire.read(caller).call()).isEqualTo(call);
+            }
+        }
+    }
+
+    @Test
+    void aHandlerThatBlocksDelaysNoOtherNode() throws IOException {
+        var begun = new CompletableFuture<Boolean>();
+        var released = new CompletableFuture<StringValue>();
+        remote.port()
+                .serveCalls(
+                        ECHO,
+                        request -> CompletableFuture.completedFuture(begun.complete(true) ? released.join() : request));
+        try (PeerTransport third = PeerTransportTest.transportOf("n3", loops)) {
+            third.port().addNode(member(2, remote.getInetSocketAddress().getPort()));
+            var blocked = third.port().call(2, ECHO, StringValue.of("first"), DEADLINE);
+            assertThat(begun).succeedsWithin(DEADLINE);
+
+            assertThat(echo("second")).succeedsWithin(DEADLINE);
+
+            released.complete(StringValue.of("done"));
+            assertThat(blocked).succeedsWithin(DEADLINE);
+        }
     }
 
     /** The failure detector makes calls, and must keep running while a node accepts connections but is frozen. */
@@ -148,12 +201,12 @@ class PeerMethodsTest {
 
     @Test
     void callsWaitInABoundedQueueAndLeaveItWhenTheyTimeOut() throws IOException {
-        // The sending thread waits for the handshake of the frozen node.
+        // The calls wait for the handshake of the frozen node.
         try (var frozen = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port.addNode(member(2, frozen.getLocalPort()));
             for (int round = 0; round < 3; round++) {
                 List<CompletableFuture<?>> expired = new ArrayList<>();
-                for (int i = 0; i < PeerMethods.MAX_QUEUED_CALLS / 2; i++) {
+                for (int i = 0; i < Peers.MAX_WAITING_CALLS / 2; i++) {
                     expired.add(port.call(2, ECHO, StringValue.of("late"), Duration.ZERO));
                 }
                 expired.forEach(call -> assertThat(call)
@@ -163,7 +216,7 @@ class PeerMethodsTest {
             }
 
             await().pollDelay(Duration.ZERO)
-                    .until(() -> IntStream.rangeClosed(0, PeerMethods.MAX_QUEUED_CALLS + 1)
+                    .until(() -> IntStream.rangeClosed(0, Peers.MAX_WAITING_CALLS + 1)
                             .mapToObj(i -> echo("waiting")
                                     .handle((reply, failure) -> String.valueOf(failure))
                                     .getNow(""))
@@ -198,8 +251,7 @@ class PeerMethodsTest {
                     RaftPeer.newBuilder().setId("n2").setAddress(address).build();
             port.addNode(member(2, address.getPort()));
 
-            // These calls block, and the common pool may have only one thread.
-            Thread.startVirtualThread(() -> local.propose(peer, ByteString.EMPTY));
+            local.propose(peer, ByteString.EMPTY);
             assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.PROPOSE);
             echo("hello");
             assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.CALL);
@@ -207,10 +259,8 @@ class PeerMethodsTest {
             assertThat(firstRequest(listener, connections)).isEqualTo(FrameKind.STREAM);
 
             // Raft's connection must still be in use: the two later connections must not have replaced it.
-            Thread.startVirtualThread(() -> local.propose(peer, ByteString.EMPTY));
-            var raftFrames = new DataInputStream(connections.get(0).getInputStream());
-            assertThat(Frame.readFrom(raftFrames, Frame.Memory.UNLIMITED).kind())
-                    .isEqualTo(FrameKind.PROPOSE);
+            local.propose(peer, ByteString.EMPTY);
+            assertThat(Wire.read(connections.getFirst()).kind()).isEqualTo(FrameKind.PROPOSE);
         } finally {
             for (Socket connection : connections) {
                 connection.close();
@@ -220,20 +270,10 @@ class PeerMethodsTest {
 
     /** Accepts a connection as node 2, and returns the kind of its first frame other than IDENTIFY. */
     private static FrameKind firstRequest(ServerSocket listener, List<Socket> connections) throws IOException {
-        Socket connection = listener.accept();
+        Socket connection = Wire.accept(listener);
         connections.add(connection);
-        var in = new DataInputStream(connection.getInputStream());
-        Preamble.check(in);
-        Frame frame = Frame.readFrom(in, Frame.Memory.UNLIMITED);
-        if (frame.kind() == FrameKind.IDENTIFY) {
-            new FrameSocket(connection, connection, OptionalInt.empty(), null)
-                    .write(new Frame(
-                            FrameKind.REPLY,
-                            frame.call(),
-                            new Handshake("test", Optional.empty(), 2, 0, DirectoryEpoch.NONE).toPayload()));
-            frame = Frame.readFrom(in, Frame.Memory.UNLIMITED);
-        }
-        return frame.kind();
+        Wire.answerHandshake(connection, 2);
+        return Wire.read(connection).kind();
     }
 
     @Test

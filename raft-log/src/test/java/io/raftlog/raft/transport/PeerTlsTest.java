@@ -8,10 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import com.google.protobuf.BytesValue;
 import com.google.protobuf.Int32Value;
 import io.raftlog.budget.NodeBudgets;
-import io.raftlog.budget.SlotPool.Slot;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.ClusterNodes;
-import io.raftlog.raft.DirectoryEpoch;
 import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.PeerSecurity;
@@ -40,7 +39,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -49,11 +47,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -122,20 +123,23 @@ class PeerTlsTest {
     @Test
     void aPlainConnectionStaysOpenUntilItsCallerIsToldWhyItIsRefused() throws Exception {
         var tls = new PeerTls("test", start(1, authority, true));
-        try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                var caller = new Socket(listener.getInetAddress(), listener.getLocalPort());
-                Socket accepted = listener.accept()) {
-            Preamble.write(caller.getOutputStream());
-            NodeBudgets budgets = NodeBudgets.ofHeap();
-            Slot slot = budgets.peerConnections()
-                    .admit(accepted.getInetAddress(), () -> {})
-                    .orElseThrow();
-            FrameSocket frames = tls.accept(accepted, new ConnectionBudget(slot, budgets.peerFrames(), () -> {}));
+        var loops = new EventLoops(1);
+        opened.add(loops::release);
+        var accepted = new CompletableFuture<FrameSocket>();
+        PeerListener.Handshakes unchecked = socket -> {
+            accepted.complete(socket);
+            return (kind, payload) -> CompletableFuture.completedFuture(new Frame.Payload.Bytes(payload));
+        };
+        try (var listener = PeerListener.open(
+                        new InetSocketAddress("127.0.0.1", 0), tls, unchecked, NodeBudgets.ofHeap(), loops);
+                Socket caller = Wire.connect(listener.address())) {
+            FrameSocket frames = accepted.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 
             tls.closeForbidden();
 
             assertThat(tls.forbids(frames)).isTrue();
-            assertThat(accepted.isClosed()).isFalse();
+            Wire.write(caller, Wire.identify(2));
+            assertThat(Wire.read(caller).kind()).isEqualTo(FrameKind.REPLY);
         }
     }
 
@@ -185,8 +189,52 @@ class PeerTlsTest {
                 .doesNotContain(MESSAGE);
     }
 
+    /** A relay adds its bytes to the last ones that each end reads before it begins TLS, so that both are in one buffer. */
+    @Test
+    void bytesSentBeforeTlsNeverPassForBytesWithinIt() throws Exception {
+        TestNode one = start(1, authority, true);
+        TestNode two = start(2, authority, true);
+        var forgedStream = new ByteArrayOutputStream();
+        forgedStream.write(Wire.preamble());
+        forgedStream.write(Wire.bytesOf(Wire.identify(2)));
+        forgedStream.write(Wire.bytesOf(Frame.ofText(FrameKind.STREAM, 0, ECHOES.name())));
+        var served = new AtomicBoolean();
+        one.port.serveStreams(ECHOES, stream -> served.set(true));
+
+        // After the caller's query and its ClientHello: a stream in the name of the caller.
+        relay(two, one, new Insertion(1, forgedStream.toByteArray()), Insertion.NONE);
+        assertThatThrownBy(() -> two.port.open(1, ECHOES, TIMEOUT)).isInstanceOf(IOException.class);
+        // After the listener's answer to the query: that it accepts plain nodes.
+        relay(two, one, Insertion.NONE, new Insertion(0, new byte[] {1, 1, 1, 1, 1}));
+        assertThatThrownBy(() -> two.port.open(1, ECHOES, TIMEOUT)).isInstanceOf(IOException.class);
+
+        assertThat(served).isFalse();
+        assertThat(two.sawOpenPeer).isFalse();
+        assertEchoes(one.open(two));
+    }
+
+    /** Bytes that a relay appends to one of its reads, which are numbered from 0. */
+    private record Insertion(int afterRead, ByteString bytes) {
+        static final Insertion NONE = new Insertion(0, ByteString.EMPTY);
+
+        Insertion(int afterRead, byte[] bytes) {
+            this(afterRead, ByteString.copyFrom(bytes));
+        }
+    }
+
     /** Has a message echoed through a relay, and returns the bytes of both directions. */
     private String wireBetween(TestNode caller, TestNode called) throws Exception {
+        List<ByteArrayOutputStream> directions = relay(caller, called, Insertion.NONE, Insertion.NONE);
+        try (var stream = caller.port.open(called.id, ECHOES, TIMEOUT)) {
+            assertEchoes(stream);
+        }
+        assertThat(directions).hasSizeGreaterThan(1);
+        return directions.stream().map(bytes -> bytes.toString(ISO_8859_1)).collect(Collectors.joining());
+    }
+
+    /** Routes the caller's new connections through a relay, and returns the bytes that pass it in each direction. */
+    private List<ByteArrayOutputStream> relay(TestNode caller, TestNode called, Insertion forth, Insertion back)
+            throws IOException {
         ExecutorService threads = Executors.newCachedThreadPool();
         opened.add(threads::shutdown);
         List<ByteArrayOutputStream> directions = new CopyOnWriteArrayList<>();
@@ -196,26 +244,27 @@ class PeerTlsTest {
             while (true) {
                 Socket one = relay.accept();
                 var other = new Socket(InetAddress.getLoopbackAddress(), called.address.getPort());
-                threads.submit(() -> copy(one, other, directions));
-                threads.submit(() -> copy(other, one, directions));
+                threads.submit(() -> copy(one, other, forth, directions));
+                threads.submit(() -> copy(other, one, back, directions));
             }
         });
         caller.port.addNode(new RaftMember(called.id, new NodeAddress("127.0.0.1", relay.getLocalPort())));
-        try (var stream = caller.port.open(called.id, ECHOES, TIMEOUT)) {
-            assertEchoes(stream);
-        }
-        assertThat(directions).hasSizeGreaterThan(1);
-        return directions.stream().map(bytes -> bytes.toString(ISO_8859_1)).collect(Collectors.joining());
+        return directions;
     }
 
-    private static int copy(Socket from, Socket to, List<ByteArrayOutputStream> copies) throws IOException {
+    private static int copy(Socket from, Socket to, Insertion insertion, List<ByteArrayOutputStream> copies)
+            throws IOException {
         var copy = new ByteArrayOutputStream();
         copies.add(copy);
         try (to) {
             byte[] buffer = new byte[8_192];
-            for (int count; (count = from.getInputStream().read(buffer)) >= 0; ) {
+            for (int count, read = 0; (count = from.getInputStream().read(buffer)) >= 0; read++) {
                 copy.write(buffer, 0, count);
-                to.getOutputStream().write(buffer, 0, count);
+                ByteString added = read == insertion.afterRead() ? insertion.bytes() : ByteString.EMPTY;
+                to.getOutputStream()
+                        .write(ByteString.copyFrom(buffer, 0, count)
+                                .concat(added)
+                                .toByteArray());
             }
         }
         return copy.size();
@@ -285,21 +334,15 @@ class PeerTlsTest {
         var stream = two.open(one);
         // The message is larger than the buffers of both sockets, and the other end reads nothing.
         var large = BytesValue.of(com.google.protobuf.ByteString.copyFrom(new byte[16 << 20]));
-        CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
-            assertThatThrownBy(() -> stream.send(large)).isInstanceOf(IOException.class);
-        });
-        Awaitility.await().atMost(TIMEOUT).until(PeerTlsTest::isAThreadWritingTls);
+        var send = new FutureTask<>(() -> assertThatThrownBy(() -> stream.send(large))
+                .isInstanceOf(IOException.class)
+                .isNotInstanceOf(SocketTimeoutException.class));
+        Thread writer = Thread.ofPlatform().start(send);
+        Awaitility.await().atMost(TIMEOUT).until(() -> writer.getState() == Thread.State.TIMED_WAITING);
 
         assertTimeoutPreemptively(TIMEOUT, stream::close);
 
-        writer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-    }
-
-    private static boolean isAThreadWritingTls() {
-        return Thread.getAllStackTraces().values().stream()
-                .flatMap(java.util.stream.Stream::of)
-                .anyMatch(frame -> frame.getClassName().endsWith("NioSocketImpl")
-                        && frame.getMethodName().equals("implWrite"));
+        assertThat(send).succeedsWithin(TIMEOUT);
     }
 
     private static void assertEchoes(PeerPort.Stream<BytesValue, BytesValue> stream) throws IOException {
@@ -331,14 +374,10 @@ class PeerTlsTest {
         context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
         try (Socket socket = context.getSocketFactory().createSocket("127.0.0.1", node.address.getPort())) {
             socket.setSoTimeout((int) TIMEOUT.toMillis());
-            Preamble.write(socket.getOutputStream());
+            socket.getOutputStream().write(Wire.preamble());
             socket.getInputStream().skipNBytes(1);
-            var frames = new FrameSocket(socket, socket, OptionalInt.empty(), null);
-            frames.write(new Frame(
-                    FrameKind.IDENTIFY,
-                    1,
-                    new Handshake("test", Optional.empty(), claimedId, 0, DirectoryEpoch.NONE).toPayload()));
-            return frames.read();
+            Wire.write(socket, Wire.identify(claimedId));
+            return Wire.read(socket);
         }
     }
 

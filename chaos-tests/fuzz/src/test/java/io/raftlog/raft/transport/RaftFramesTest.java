@@ -1,13 +1,14 @@
 package io.raftlog.raft.transport;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.raftlog.broker.cluster.placement.HostedMetadataGroup;
 import io.raftlog.fault.hostile.Bytes;
 import io.raftlog.fault.hostile.RaftFrames;
 import io.raftlog.raft.DirectoryEpoch;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.UUID;
@@ -24,11 +25,11 @@ class RaftFramesTest {
     void theTransportReadsForgedFrames() throws IOException {
         UUID group = RaftFrames.metadataGroup("c");
         byte[] forged = Bytes.concat(RaftFrames.open("c", 2), RaftFrames.append(group, 2, 1, 7));
-        var in = new DataInputStream(new ByteArrayInputStream(forged));
+        ByteBuf in = Unpooled.wrappedBuffer(forged).skipBytes(Long.BYTES);
+        var decoder = new FrameDecoder();
 
-        Preamble.check(in);
-        Frame handshake = Frame.readFrom(in, Frame.Memory.UNLIMITED);
-        Frame frame = Frame.readFrom(in, Frame.Memory.UNLIMITED);
+        Frame handshake = requireNonNull(decoder.next(in, FrameDecoder.Memory.UNLIMITED));
+        Frame frame = requireNonNull(decoder.next(in, FrameDecoder.Memory.UNLIMITED));
 
         assertThat(handshake.kind()).isEqualTo(FrameKind.IDENTIFY);
         assertThat(Handshake.read(handshake.bytes()))

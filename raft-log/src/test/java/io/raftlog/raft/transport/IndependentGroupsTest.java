@@ -3,14 +3,18 @@ package io.raftlog.raft.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.PlainLogMachine;
 import io.raftlog.raft.RaftGroupHandle;
+import io.raftlog.raft.RaftLogPolicy;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.host.RaftHost;
-import java.io.ByteArrayOutputStream;
+import io.raftlog.tier.Slow;
 import java.io.IOException;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,11 +24,14 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the sender on which the appenders of all groups take turns. */
-class SharedSenderTest {
+/** Groups share loops and connections. One slow disk or node must not stop the groups that do not need it. */
+class IndependentGroupsTest {
     private static final Duration DEADLINE = Duration.ofSeconds(60);
     private static final UUID SLOW = new UUID(29, 1);
     private static final UUID OTHER = new UUID(29, 2);
@@ -34,27 +41,38 @@ class SharedSenderTest {
     private final CompletableFuture<Void> diskReturns = new CompletableFuture<>();
 
     @Test
-    void theFramesOfARoundLeaveWithOneWrite() {
-        List<Runnable> threads = new ArrayList<>();
-        List<Integer> writes = new ArrayList<>();
-        var socket = new ByteArrayOutputStream() {
-            @Override
-            public void flush() {
-                writes.add(size());
+    @Slow("replicates more than the sockets' buffers hold")
+    void aFollowerThatDoesNotReadHoldsUpNoReplica(@TempDir Path folder) throws Exception {
+        try (ServerSocket deaf = Wire.listen()) {
+            List<RaftMember> members = new ArrayList<>(LoopbackMembers.of(2));
+            members.add(new RaftMember(3, new NodeAddress("127.0.0.1", deaf.getLocalPort())));
+            // The replicas get the loops in turn, so one shares the loop of the connection.
+            List<UUID> groups = Stream.generate(UUID::randomUUID).limit(4).toList();
+            var connection = new FutureTask<>(() -> {
+                Socket socket = Wire.accept(deaf);
+                Wire.answerHandshake(socket, 3);
+                return socket;
+            });
+            Thread.startVirtualThread(connection);
+            try (RaftHost leader = start(members.get(0), folder);
+                    RaftHost follower = start(members.get(1), folder)) {
+                diskReturns.complete(null);
+                for (UUID group : groups) {
+                    follower.addGroup(group, members);
+                    leader.addGroup(group, members);
+                }
+
+                for (int i = 0; i < 64; i++) {
+                    assertThat(leader.submit(
+                                    groups.get(i % groups.size()), members, ByteBuffer.allocate(256 << 10), DEADLINE))
+                            .succeedsWithin(DEADLINE);
+                }
+
+                try (Socket unread = connection.get(DEADLINE.toSeconds(), TimeUnit.SECONDS)) {
+                    assertThat(Wire.read(unread).kind()).isIn(FrameKind.VOTE, FrameKind.APPEND);
+                }
             }
-        };
-        var writer = new FrameWriter(socket, failure -> {});
-        var sender = new RoundExecutor(threads::add);
-        for (int call = 0; call < 16; call++) {
-            Frame frame = Frame.ofText(FrameKind.APPEND, call, "entries");
-            sender.execute(() -> writer.write(frame));
         }
-
-        assertThat(threads).hasSize(1);
-        threads.get(0).run();
-
-        assertThat(writes).hasSize(1);
-        assertThat(writer.unwrittenBytes()).isZero();
     }
 
     @Test
@@ -94,7 +112,9 @@ class SharedSenderTest {
                 Duration.ofMinutes(10),
                 (reason, cause) -> {
                     throw new AssertionError(reason, cause);
-                });
+                },
+                RaftLogPolicy.DEFAULT,
+                new HostConfigs.AnyNode(Wire.CLUSTER_ID));
         return RaftHost.start(config, id -> new PlainLogMachine() {
             @Override
             public void opened(RaftGroupHandle group) {
