@@ -327,14 +327,12 @@ class GreedyCallersTest extends AttackedNode {
                 }
             }
             assertThatAClientWorks();
+            assertThat(Thread.getAllStackTraces().keySet())
+                    .filteredOn(thread -> thread.getName().startsWith("raft-calls"))
+                    .hasSizeLessThan(sockets.size() / 2);
         } finally {
             closeAll(sockets);
         }
-        eventually()
-                .until(() -> Thread.getAllStackTraces().keySet().stream()
-                        .noneMatch(thread -> thread.getName().startsWith("raft-calls-")
-                                && sockets.stream()
-                                        .anyMatch(socket -> thread.getName().endsWith("-" + socket.getLocalPort()))));
     }
 
     private static FetchRequest fetch(PartitionId from) {

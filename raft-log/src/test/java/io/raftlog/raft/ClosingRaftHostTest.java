@@ -3,16 +3,11 @@ package io.raftlog.raft;
 import static io.raftlog.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.host.RaftHost;
 import io.raftlog.raft.transport.PeerIds;
 import io.raftlog.tier.Slow;
 import java.io.IOException;
-import java.lang.reflect.Field;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,14 +21,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.ProtoUtils;
@@ -96,7 +88,7 @@ class ClosingRaftHostTest {
                 return null;
             });
             try {
-                await().until(() -> refusesCalls(rpc));
+                await().until(Steps::aCloseWaits);
                 assertThat(joining.groups()).contains(GROUP);
             } finally {
                 release.complete(null);
@@ -112,42 +104,19 @@ class ClosingRaftHostTest {
 
     @Test
     @Slow("a close that times out")
-    void aGroupIsNotReopenedWhileTheElectionOfItsPreviousReplicaIsWriting() throws Exception {
+    void aGroupIsNotReopenedWhileAStepOfItsPreviousReplicaMayStillWrite() throws Exception {
         List<RaftMember> members = LoopbackMembers.of(2);
-        // The peer never answers, so an election lasts. A refused connection would end it between two polls.
-        try (var silentPeer = new ServerSocket();
-                RaftHost host = start(members.get(0), new PlainLogMachine())) {
-            NodeAddress peer = members.get(1).address();
-            silentPeer.bind(new InetSocketAddress(peer.host(), peer.port()));
+        try (RaftHost host = start(members.get(0), new PlainLogMachine())) {
             host.addGroup(GROUP, members);
-            RaftServer.Division replica = host.raftServer().getDivision(RaftGroupId.valueOf(GROUP));
-            var election = (AtomicReference<?>) field(field(replica, "role"), "leaderElection");
 
-            await().until(() -> {
-                Object current = election.get();
-                if (current == null) {
-                    return false;
-                }
-                // An election holds this lock while it writes its vote.
-                synchronized (field(current, "server")) {
-                    if (!current.equals(election.get())) {
-                        return false;
-                    }
-                    assertThatThrownBy(() -> host.removeGroup(GROUP)).hasMessageContaining("did not close");
-                    assertThatThrownBy(() -> host.addGroup(GROUP, members)).hasMessageContaining("still closing");
-                    return true;
-                }
-            });
+            try (var _ = Steps.of(host, GROUP).hold()) {
+                assertThatThrownBy(() -> host.removeGroup(GROUP)).hasMessageContaining("did not close");
+                assertThatThrownBy(() -> host.addGroup(GROUP, members)).hasMessageContaining("still closing");
+            }
 
             await().ignoreException(IOException.class).untilAsserted(() -> host.addGroup(GROUP, members));
             assertThat(host.groups()).contains(GROUP);
         }
-    }
-
-    private static Object field(Object owner, String name) throws ReflectiveOperationException {
-        Field field = owner.getClass().getDeclaredField(name);
-        field.setAccessible(true);
-        return field.get(owner);
     }
 
     private RaftHost start(RaftMember member, PlainLogMachine machine) throws IOException {
@@ -171,15 +140,6 @@ class ClosingRaftHostTest {
                 .setLastRaftConfigurationLogEntryProto(
                         LogEntryProto.newBuilder().setTerm(1).setIndex(5).setConfigurationEntry(configuration))
                 .build();
-    }
-
-    /** Sends an invalid append, which is rejected before it needs the replica's lock, and reads the reason. */
-    private static boolean refusesCalls(RaftServerRpc rpc) {
-        var invalid = AppendEntriesRequestProto.newBuilder()
-                .setServerRequest(envelope())
-                .setLeaderTerm(-1);
-        return !String.valueOf(catchThrowable(() -> rpc.appendEntries(invalid.build())))
-                .contains("the term");
     }
 
     private static RaftRpcRequestProto.Builder envelope() {

@@ -25,6 +25,13 @@ public record Steps(OwnedReplica replica) {
         return new Steps(transport.replicas().get(RaftGroupId.valueOf(group)));
     }
 
+    /** Whether a host is closing a replica, and waits for its earlier steps. */
+    public static boolean aCloseWaits() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .anyMatch(thread ->
+                        thread.getName().startsWith("raft-host-close") && thread.getState() == Thread.State.WAITING);
+    }
+
     /** Queues a forked step. */
     public <T> CompletableFuture<T> call(CheckedFunction<RaftServer.Division, T, IOException> step) {
         return replica.call(() -> true, () -> completedFuture(step.apply(replica.division())));

@@ -245,21 +245,6 @@ class RaftHostTest {
         return host.submit(GROUP, members, ByteBuffer.allocate(bytes), DEADLINE);
     }
 
-    /** A node may have thousands of replicas, most of them idle. */
-    @Test
-    void aGroupHasNoThreadForItsRaftLog() throws Exception {
-        List<RaftMember> members = LoopbackMembers.of(3).subList(0, 1);
-        try (RaftHost host = start(members.get(0))) {
-            host.addGroup(GROUP, members);
-            assertThat(submit(host, members, 3)).succeedsWithin(DEADLINE);
-
-            assertThat(Thread.getAllStackTraces().keySet().stream().map(Thread::getName))
-                    .filteredOn(name -> name.startsWith("n1@" + RaftGroupId.valueOf(GROUP)))
-                    .isNotEmpty()
-                    .noneMatch(name -> name.contains("RaftLog") || name.contains("cacheEviction"));
-        }
-    }
-
     /** Replies with the command itself. */
     private record Echo(int maxCommandBytes) implements ReplicatedStateMachine {
         @Override

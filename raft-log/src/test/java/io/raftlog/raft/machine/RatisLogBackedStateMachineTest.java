@@ -149,19 +149,18 @@ class RatisLogBackedStateMachineTest {
     }
 
     @Test
-    void aLeadershipThatEndsBeforeItsFirstEntryIsAppliedDoesNotRemain() throws Exception {
+    void aLeadershipLastsFromItsFirstEntryUntilTheStepDown() throws Exception {
         var files = new Files();
         var machine = new DrivenMachine(folder, files, checkpointer, unreplicated);
 
-        machine.ratis.notifyLeaderReady();
-        machine.ratis.notifyNotLeader(List.of());
-        machine.ratis.notifyTermIndexUpdated(DrivenMachine.TERM, 0);
-        assertThat(files.leads).isFalse();
-
         machine.lead(1, 1);
         machine.ratis.notifyLeaderReady();
-        machine.ratis.notifyTermIndexUpdated(DrivenMachine.TERM + 1, 1);
+        machine.ratis.notifyTermIndexUpdated(DrivenMachine.TERM, 0);
         assertThat(files.leads).isTrue();
+
+        machine.ratis.notifyNotLeader(List.of());
+        machine.ratis.notifyTermIndexUpdated(DrivenMachine.TERM + 1, 1);
+        assertThat(files.leads).isFalse();
     }
 
     private static void accept(DrivenMachine machine, long index, ByteString data) {

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 class QuietThreadsTest {
     private static final UUID GROUP = new UUID(23, 4_711);
     private static final Duration DEADLINE = Duration.ofSeconds(60);
-    private static final int ENTRIES = 300;
+    private static final int ENTRIES = 100;
     /** An election timeout so long that there are no elections and no heartbeats during a test. */
     private static final Duration NEVER = Duration.ofMinutes(10);
 

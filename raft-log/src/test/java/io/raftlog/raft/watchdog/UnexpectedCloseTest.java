@@ -76,7 +76,7 @@ class UnexpectedCloseTest {
 
             try {
                 new Thread(close).start();
-                await().until(UnexpectedCloseTest::aCloseWaits);
+                await().until(Steps::aCloseWaits);
                 release.complete(null);
 
                 await().untilAsserted(() -> assertThat(halts)
@@ -87,12 +87,6 @@ class UnexpectedCloseTest {
             }
             assertThat(close).succeedsWithin(DEADLINE);
         }
-    }
-
-    private static boolean aCloseWaits() {
-        return Thread.getAllStackTraces().keySet().stream()
-                .anyMatch(thread ->
-                        thread.getName().startsWith("raft-host-close") && thread.getState() == Thread.State.WAITING);
     }
 
     @Test
@@ -157,7 +151,7 @@ class UnexpectedCloseTest {
 
             try (var _ = Steps.of(host, GROUP).hold()) {
                 new Thread(removal).start();
-                await().until(() -> removal.isDone() || aCloseWaits());
+                await().until(() -> removal.isDone() || Steps.aCloseWaits());
                 assertThat(division.getRaftLog().getEntries(0, 1)).hasSize(1);
             }
 

@@ -12,6 +12,7 @@ import io.raftlog.broker.listener.network.HeaderLogin;
 import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.runtime.NodeMeter;
 import io.raftlog.broker.runtime.Protos;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.metadata.LatestMetadata;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
@@ -52,6 +53,7 @@ final class MemoryGrpcServer implements AutoCloseable {
             node,
             Runnable::run);
 
+    private final EventLoops loops = new EventLoops(1);
     private final GrpcListener listener;
     final ManagedChannel channel;
 
@@ -74,6 +76,7 @@ final class MemoryGrpcServer implements AutoCloseable {
                 new NodeAddress("127.0.0.1", 0),
                 "c",
                 services,
+                loops,
                 executor,
                 node.budgets,
                 Duration.ofMinutes(10),
@@ -97,6 +100,7 @@ final class MemoryGrpcServer implements AutoCloseable {
     public void close() {
         channel.shutdownNow();
         listener.close();
+        loops.release();
         groups.close();
         executor.shutdownNow();
     }

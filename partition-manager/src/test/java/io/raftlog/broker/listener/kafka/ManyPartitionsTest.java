@@ -8,6 +8,7 @@ import io.raftlog.broker.api.MemoryNode;
 import io.raftlog.broker.cluster.liveness.Liveness;
 import io.raftlog.broker.listener.network.ServerTls;
 import io.raftlog.broker.runtime.NodeMeter;
+import io.raftlog.eventloop.EventLoops;
 import io.raftlog.metadata.RegisteredTopic;
 import io.raftlog.model.NodeAddress;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests Kafka's consumer against a node that leads a large number of partitions. */
@@ -30,6 +32,12 @@ class ManyPartitionsTest {
 
     private final MemoryNode node = new MemoryNode();
     private final RegisteredTopic topic = node.topic("t", PARTITIONS);
+    private final EventLoops loops = new EventLoops(1);
+
+    @AfterEach
+    void releaseLoops() {
+        loops.release();
+    }
 
     @Test
     void aConsumerReadsEachRecordOnceAndNamesItsPartitionsOnce() throws Exception {
@@ -38,6 +46,7 @@ class ManyPartitionsTest {
         try (Liveness liveness = MemoryBackend.livenessWithoutPeers();
                 KafkaListener listener = KafkaListener.start(
                         new NodeAddress("127.0.0.1", 0),
+                        loops,
                         InstantSource.system(),
                         node.budgets,
                         ServerTls.off(),
