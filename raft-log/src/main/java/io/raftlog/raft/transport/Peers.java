@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -231,16 +232,33 @@ final class Peers {
         }
     }
 
-    private record Waiting(FrameKind kind, Frame.Payload payload) {}
+    private record Waiting(FrameKind kind, Frame.Payload payload, CompletableFuture<ByteString> reply) {}
+
+    /** A call that has waited. Its caller's callbacks must run outside the peer's monitor. */
+    private record Sent(CompletableFuture<ByteString> outcome, CompletableFuture<ByteString> reply) {
+        void forward() {
+            outcome.whenComplete((bytes, failure) -> {
+                if (failure == null) {
+                    reply.complete(bytes);
+                } else {
+                    reply.completeExceptionally(failure);
+                }
+            });
+        }
+    }
 
     private final class Peer {
         private final EventLoop loop;
         private final RaftPeerId id;
         private final InetSocketAddress address;
         private volatile @Nullable PeerConnection connection;
-        /** The calls that wait for the attempt to connect, by their reply and in their order; null unless one is in progress. */
+        /** The calls that wait for the attempt to connect, by their number and in their order; null unless one is in progress. */
         @GuardedBy("this")
-        private @Nullable Map<CompletableFuture<ByteString>, Waiting> waiting;
+        private @Nullable Map<Long, Waiting> waiting;
+
+        @GuardedBy("this")
+        private long nextNumber;
+
         /** The last attempt to connect, if it failed; otherwise null. */
         private volatile @Nullable Refusal refused;
         /** Whether this peer must not connect any more: its address has changed, or this node is stopping. */
@@ -290,41 +308,41 @@ final class Peers {
                         "the call was not sent: " + MAX_WAITING_CALLS + " calls to " + id + " are waiting"));
             }
             var reply = new CompletableFuture<ByteString>();
-            waiting.put(reply, new Waiting(kind, payload));
-            reply.whenComplete((bytes, failure) -> withdraw(reply));
+            // The timer keeps only the number, because the payload may have megabytes.
+            long number = nextNumber++;
+            waiting.put(number, new Waiting(kind, payload, reply));
+            reply.whenComplete((bytes, failure) -> withdraw(number));
             CompletableFuture.delayedExecutor(CONNECT_ATTEMPT_TIMEOUT_MS, TimeUnit.MILLISECONDS, Runnable::run)
-                    .execute(() -> giveUp(reply));
+                    .execute(() -> giveUp(number));
             return reply;
         }
 
-        /** Returns false if the call no longer waits. */
-        private synchronized boolean withdraw(CompletableFuture<ByteString> reply) {
-            return waiting != null && waiting.remove(reply) != null;
+        /** Returns null if the call no longer waits. */
+        private synchronized @Nullable Waiting withdraw(long number) {
+            return waiting == null ? null : waiting.remove(number);
         }
 
         /** An attempt can take longer than a call should wait, for example in its first lookup of a name. */
-        private void giveUp(CompletableFuture<ByteString> reply) {
-            if (withdraw(reply)) {
-                reply.completeExceptionally(new IOException(
-                        "no response within " + CONNECT_ATTEMPT_TIMEOUT_MS + " ms", new TimeoutException()));
+        private void giveUp(long number) {
+            Waiting call = withdraw(number);
+            if (call != null) {
+                call.reply()
+                        .completeExceptionally(new IOException(
+                                "no response within " + CONNECT_ATTEMPT_TIMEOUT_MS + " ms", new TimeoutException()));
             }
         }
 
         /** Ends the attempt to connect. The waiting calls are sent before the connection takes any other. */
         private void settle(@Nullable PeerConnection next, Function<Waiting, CompletableFuture<ByteString>> send) {
-            Map<CompletableFuture<ByteString>, CompletableFuture<ByteString>> sent = new LinkedHashMap<>();
+            List<Sent> sent;
             synchronized (this) {
-                Objects.requireNonNull(waiting).forEach((reply, call) -> sent.put(reply, send.apply(call)));
+                sent = Objects.requireNonNull(waiting).values().stream()
+                        .map(call -> new Sent(send.apply(call), call.reply()))
+                        .toList();
                 waiting = null;
                 connection = next;
             }
-            sent.forEach((reply, outcome) -> outcome.whenComplete((bytes, failure) -> {
-                if (failure == null) {
-                    reply.complete(bytes);
-                } else {
-                    reply.completeExceptionally(failure);
-                }
-            }));
+            sent.forEach(Sent::forward);
         }
 
         private void use(PeerConnection next) throws IOException {

@@ -33,7 +33,8 @@ class FrameProperties {
 
     /** A frame whose memory is refused, at its start or when its buffer must grow, is skipped alone. */
     @Property(tries = 200)
-    void framesCutAtAnyByteDecodeAlikeWhateverTheMemorySays(@ForAll long seed) throws IOException {
+    void framesCutAtAnyByteDecodeAlikeWhateverTheMemorySays(@ForAll FrameKind kind, @ForAll long seed)
+            throws IOException {
         var random = new Random(seed);
         List<Frame> sent = new ArrayList<>();
         ByteBuf wire = Unpooled.buffer();
@@ -43,7 +44,7 @@ class FrameProperties {
             };
             byte[] payload = new byte[random.nextInt(100) == 0 ? (1 << 20) + 1 : sizes[random.nextInt(sizes.length)]];
             random.nextBytes(payload);
-            sent.add(Wire.frame(FrameKind.values()[random.nextInt(FrameKind.values().length)], call, payload));
+            sent.add(Wire.frame(kind, call, payload));
             wire.writeBytes(Wire.bytesOf(sent.getLast()));
         }
         var memory = new ErraticMemory(random);
