@@ -159,10 +159,20 @@ public final class Strand implements Executor {
                     Thread.ofVirtual().name(name).start(() -> runForked(task.body()));
                     return;
                 }
-                case Task task -> runner.accept(task.body());
+                case Task task -> run(task.body());
             }
         }
         requestTurn();
+    }
+
+    private void run(Runnable body) {
+        try {
+            runner.accept(body);
+        } catch (RuntimeException | Error e) {
+            // The turn ends here. Without a new one, a close would wait forever.
+            requestTurn();
+            throw e;
+        }
     }
 
     private synchronized @Nullable Step next() {
