@@ -44,8 +44,12 @@ public final class OwnedReplica implements Executor {
         this.machine = machine;
         this.strand = new Strand(division.getMemberId().toString(), loop, this::run);
         this.scheduler = ScopedValue.where(Scheduler.CURRENT, new RoleScheduler(replica, strand));
-        // A follower completes its appends on this executor. A leader waits on it for the reply of its successor.
-        replica.serverExecutor = new DelegatingService(task -> strand.execute(replica.getInfo()::isLeader, task));
+        // A follower completes its appends on this executor. A leader waits on it for the reply of its successor,
+        // even if it is deposed before the task's turn.
+        replica.serverExecutor = new DelegatingService(task -> {
+            boolean leads = replica.getInfo().isLeader();
+            strand.execute(() -> leads, task);
+        });
         Applier.install(replica, strand, machine);
     }
 

@@ -2,6 +2,7 @@ package io.raftlog.raft.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftlog.eventloop.Strand;
 import io.raftlog.raft.HostConfigs;
 import io.raftlog.raft.LoopbackMembers;
 import io.raftlog.raft.PlainLogMachine;
@@ -102,6 +103,20 @@ class OvertakenElectionTest {
         assertThat(CompletableFuture.supplyAsync(info::isLeader, steps.replica()))
                 .succeedsWithin(DEADLINE)
                 .isEqualTo(false);
+    }
+
+    /** Such a task waits for the reply of the successor, whose vote request often deposes the leader first. */
+    @Test
+    void theRequestOfALeadershipTransferStaysOffTheLoopAlthoughItsLeaderIsDeposedFirst() {
+        var forked = steps.call(replica -> {
+            var request = CompletableFuture.supplyAsync(Strand::isForked, ((RaftServerImpl) replica).serverExecutor);
+            follow(replica, replica.getInfo().getCurrentTerm());
+            return request;
+        });
+
+        assertThat(forked.thenCompose(request -> request))
+                .succeedsWithin(DEADLINE)
+                .isEqualTo(true);
     }
 
     /** Deposes the leader, and queues its election. */
