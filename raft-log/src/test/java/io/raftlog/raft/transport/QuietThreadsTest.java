@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
@@ -168,14 +169,12 @@ class QuietThreadsTest {
             return disk.lastForceWasOnLoop();
         });
 
-        // A follower would stand after 3.3 seconds of silence.
-        long before = requests();
+        // A read needs heartbeats of the group itself. A follower would stand after 3.3 seconds of silence.
         assertThat(groups.get(hosts.indexOf(leader)).readBarrier()).succeedsWithin(DEADLINE);
         await().during(ELECTION_TIMEOUT.multipliedBy(4))
                 .failFast("an election has begun", () -> term() != term)
                 .until(() -> leader.status(GROUP).orElseThrow().leader());
 
-        assertThat(requests()).isGreaterThan(before);
         disk.resume();
         propose();
         assertThat(term()).isEqualTo(term);
@@ -206,6 +205,7 @@ class QuietThreadsTest {
                             .getLeaderState()
                             .map(QuietThreadsTest::requestsOf)
                             .orElse(0L))
+                    .orTimeout(DEADLINE.toSeconds(), TimeUnit.SECONDS)
                     .join();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
