@@ -105,13 +105,29 @@ class PeerListenerTest {
         assertThat(established.call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
 
         for (int i = 0; i < 2 * budgets.peerConnections().limit(); i++) {
-            // The beginning of a frame is no call yet.
-            connect(listener).getOutputStream().write(Wire.bytesOf(new Frame(FrameKind.PROBE, 1, LARGE)), 0, i % 20);
+            connect(listener);
         }
 
         assertThat(node(listener).call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
         assertThat(established.call(FrameKind.PROBE, LARGE)).succeedsWithin(DEADLINE);
         assertThat(budgets.peerConnections().usage().evicted()).isPositive();
+    }
+
+    @Test
+    void theBeginningOfAFrameDoesNotProtectAConnection() throws Exception {
+        PeerListener listener = listen((kind, payload) -> CompletableFuture.completedFuture(zeros(0)));
+        PeerConnection established = node(listener);
+        assertThat(established.call(FrameKind.PROBE, zeros(0))).succeedsWithin(DEADLINE);
+        byte[] frame = Wire.bytesOf(new Frame(FrameKind.PROBE, 1, zeros(100)));
+        int others = budgets.peerConnections().limit() - 1;
+        for (int i = 0; i < others; i++) {
+            connect(listener).getOutputStream().write(frame, 0, frame.length - 1);
+        }
+        await().until(() -> budgets.peerFrames().usedBytes() == others * (100L + Frame.OVERHEAD_BYTES));
+
+        assertThat(node(listener).call(FrameKind.PROBE, zeros(0))).succeedsWithin(DEADLINE);
+
+        assertThat(established.call(FrameKind.PROBE, zeros(0))).succeedsWithin(DEADLINE);
     }
 
     /**

@@ -17,6 +17,7 @@ import io.raftlog.model.NodeAddress;
 import io.raftlog.raft.PeerPort;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.RemoteFailureException;
+import io.raftlog.tier.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -136,6 +137,7 @@ class PeerMethodsTest {
 
     /** Replies are not charged to a budget, and a small call may have a large one. */
     @Test
+    @Slow("sends more than the sockets' buffers hold")
     void theCallsOfANodeThatReadsNoRepliesWaitUntilItDoes() throws IOException {
         int calls = 500;
         var handled = new AtomicInteger();
