@@ -13,6 +13,10 @@ import org.junit.jupiter.api.Test;
 /** Checks that docs/reference/ratis-workarounds.md lists every workaround, and names the version of Ratis in use. */
 class RatisWorkaroundsRules {
     private static final Path PACKAGE = Repository.ROOT.resolve("raft-log/src/main/java/io/raftlog/raft/workaround");
+
+    /** The page has a section of its own for the changes to Ratis' classes. */
+    private static final Path PATCH = Repository.ROOT.resolve("raft-log/ratis");
+
     private static final Pattern FIRST_CELL = Pattern.compile("(?m)^\\| (`[^|]+) \\|");
     private static final Pattern CLASS = Pattern.compile("`(\\w+)`");
     private static final Pattern VERSION = Pattern.compile("<ratis.version>(.+)</ratis.version>");
@@ -73,7 +77,9 @@ class RatisWorkaroundsRules {
         List<String> names = new ArrayList<>();
         for (Path file : Repository.files("/src/main/", ".java")) {
             String source = Files.readString(file);
-            if (!file.startsWith(PACKAGE) && text.matcher(source).find()) {
+            if (!file.startsWith(PACKAGE)
+                    && !file.startsWith(PATCH)
+                    && text.matcher(source).find()) {
                 names.add(file.getFileName().toString().replace(".java", ""));
             }
         }

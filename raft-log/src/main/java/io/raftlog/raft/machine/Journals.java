@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
@@ -102,9 +103,9 @@ public final class Journals implements AutoCloseable {
                 Math.min(maxBytes, METADATA_FILE_FACTOR * policy.checkpointBytes()),
                 new Journal.Threads(metadataWriter, forces, saves),
                 failStop);
-        this.expiry = loops.peers()
-                .scheduleWithFixedDelay(
-                        partitions::expire, EXPIRY_INTERVAL_MINUTES, EXPIRY_INTERVAL_MINUTES, TimeUnit.MINUTES);
+        ScheduledExecutorService timer = loops.peers();
+        this.expiry = timer.scheduleWithFixedDelay(
+                partitions::expire, EXPIRY_INTERVAL_MINUTES, EXPIRY_INTERVAL_MINUTES, TimeUnit.MINUTES);
     }
 
     private void forced(long nanos) {
