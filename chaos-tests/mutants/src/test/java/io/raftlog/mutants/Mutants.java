@@ -374,11 +374,9 @@ final class Mutants {
             new Mutant(
                     "M43-overlap",
                     "a forked step overlaps the next, so a follower can vote between checking an append and adding it",
-                    List.of(
-                            in(STRAND, "runForked").calls(STRAND, "requestTurn").isLeftOut(),
-                            in(STRAND, "runForked")
-                                    .calls("java.lang.ScopedValue$Carrier", "run")
-                                    .becomes("io.raftlog.eventloop.StrandBugs#overlapping")),
+                    List.of(in(STRAND, "runForked")
+                            .calls("java.lang.ScopedValue$Carrier", "run")
+                            .becomes("io.raftlog.eventloop.StrandBugs#overlapping")),
                     new Detector(
                             RAFT_LOG,
                             "io.raftlog.eventloop.StrandProperties",
