@@ -30,7 +30,6 @@ public final class Strand implements Executor {
 
     private static final Duration LOOP_CHECK_INTERVAL = Duration.ofMillis(200);
 
-    private static final BooleanSupplier NEVER = () -> false;
     private static final ScopedValue<Fork> FORK = ScopedValue.newInstance();
 
     private sealed interface Step {}
@@ -67,7 +66,7 @@ public final class Strand implements Executor {
     /** Queues a step that does not block. It never runs within this call, unless the loop has ended. */
     @Override
     public void execute(Runnable step) {
-        execute(NEVER, step);
+        execute(() -> false, step);
     }
 
     /** Queues a step that may block, or {@link #await}. */
