@@ -24,6 +24,7 @@ import io.raftlog.raft.transport.AppendValidator;
 import io.raftlog.raft.transport.InvalidMessageException;
 import io.raftlog.raft.transport.LogMatching;
 import io.raftlog.raft.transport.PeerIds;
+import io.raftlog.raft.transport.SeedReceiver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -68,7 +69,7 @@ import org.slf4j.LoggerFactory;
  * ignore.
  */
 public class RatisStateMachine extends BaseStateMachine
-        implements AppendValidator, EntryData, JournaledRaftLog.Replica, OwnedReplica.Machine {
+        implements AppendValidator, EntryData, JournaledRaftLog.Replica, OwnedReplica.Machine, SeedReceiver {
     private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachine.class);
 
     private static final int MAX_REASON_LENGTH = 500;
@@ -104,6 +105,9 @@ public class RatisStateMachine extends BaseStateMachine
      * replica's strand.
      */
     private boolean leaderEntryApplied;
+
+    /** See {@link #expectSeed}; null for the first members of a group, which are no entry. Confined to the replica's strand. */
+    private @Nullable LogEntryProto seedMembers;
 
     /**
      * @param mark the durable mark, which is advanced as entries are applied and closed with the group
@@ -461,7 +465,16 @@ public class RatisStateMachine extends BaseStateMachine
         getLifeCycle().transition(LifeCycle.State.PAUSED);
     }
 
+    @Override
+    public final void expectSeed(LogEntryProto members) {
+        seedMembers = members.getIndex() < RaftLog.LEAST_VALID_LOG_INDEX ? null : members;
+    }
+
     void installSeed() throws IOException {
+        // The members come first. A replica with the seed's position and older members would count the wrong quorum.
+        if (seedMembers != null) {
+            Objects.requireNonNull(log).setMembers(seedMembers);
+        }
         TermIndex end = Objects.requireNonNull(checkpoints).installSeed();
         mark.directoryReplaced(new EntryPosition(end.getTerm(), end.getIndex()));
     }

@@ -281,7 +281,17 @@ final class PeerCalls implements PeerListener.Handshakes {
         if (reduced.hasLastRaftConfigurationLogEntryProto()) {
             requireNoConfigurationToApply(replica);
         }
+        if (replica.getStateMachine() instanceof SeedReceiver receiver) {
+            receiver.expectSeed(
+                    reduced.hasLastRaftConfigurationLogEntryProto()
+                            ? reduced.getLastRaftConfigurationLogEntryProto()
+                            : entryOf(replica.getRaftConf()));
+        }
         return protocolOf(replica).installSnapshot(reduced);
+    }
+
+    private static LogEntryProto entryOf(RaftConfiguration members) {
+        return LogProtoUtils.toLogEntryProto(members, null, members.getLogEntryIndex());
     }
 
     /**
@@ -311,10 +321,9 @@ final class PeerCalls implements PeerListener.Handshakes {
      */
     private static InstallSnapshotRequestProto withoutHarmfulConfiguration(
             RaftServer.Division replica, InstallSnapshotRequestProto request) {
-        RaftConfiguration known = replica.getRaftConf();
         LogEntryProto sent = request.getLastRaftConfigurationLogEntryProto();
         ByteString leader = request.getServerRequest().getRequestorId();
-        return sent.equals(LogProtoUtils.toLogEntryProto(known, null, known.getLogEntryIndex()))
+        return sent.equals(entryOf(replica.getRaftConf()))
                         || sent.getConfigurationEntry().getPeersList().stream()
                                 .noneMatch(peer -> peer.getId().equals(leader))
                         || isDelayed(request, replica)
