@@ -167,9 +167,24 @@ public final class JournaledRaftLog extends RaftLogBase {
                 // Ratis has dropped all configurations from the first entry on, even if the request only repeats
                 // entries.
                 log.entries(entries.getLast().getIndex() + 1, log.endIndex()).forEach(owner::configure);
+                keepMembersOfSeed(entries.getFirst().getIndex());
             }
         }
         return results;
+    }
+
+    /**
+     * The members that came with a seed may have a later index than its last entry, so Ratis drops them too. It would return to members from
+     * before the seed. They must stay until the log has a configuration.
+     */
+    private void keepMembersOfSeed(long droppedFrom) {
+        LogEntryProto members = log.members().orElse(null);
+        if (members != null
+                && members.getIndex() >= droppedFrom
+                && log.entries(log.startIndex(), log.endIndex()).stream()
+                        .noneMatch(LogEntryProto::hasConfigurationEntry)) {
+            owner.configure(members);
+        }
     }
 
     @Override
