@@ -1,5 +1,6 @@
 package io.raftlog.log.disk;
 
+import com.google.common.primitives.Bytes;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
 /**
@@ -151,6 +153,19 @@ public final class SimulatedDisk implements Disk {
 
     public boolean exists(Path file) {
         return names.containsKey(file);
+    }
+
+    /** Whether the forced content of a file with a durable name has these bytes. */
+    public boolean isDurable(byte[] bytes, Predicate<Path> names) {
+        return durableNames.entrySet().stream()
+                .anyMatch(file -> names.test(file.getKey()) && Bytes.indexOf(file.getValue().durable, bytes) >= 0);
+    }
+
+    public List<Path> subdirectories(Path directory) {
+        return directories.stream()
+                .filter(each -> directory.equals(each.getParent()))
+                .sorted()
+                .toList();
     }
 
     public long bytesRead() {
