@@ -24,7 +24,7 @@ final class Mutants {
     static final List<String> NUMBERS = List.of(
             "M1", "M2", "M3", "M4", "M5", "M6", "M7", "M8", "M9", "M10", "M11", "M12", "M13", "M14", "M15", "M16",
             "M17", "M18", "M19", "M20", "M21", "M22", "M23", "M25", "M26", "M27", "M28", "M29", "M30", "M31", "M32",
-            "M33", "M34", "M35", "M38", "M39", "M40", "M41", "M42", "M43", "M44");
+            "M33", "M34", "M35", "M38", "M39", "M40", "M41", "M42", "M43", "M44", "M45");
 
     private static final String LOG = "io.raftlog.log.";
     private static final String PARTITION = "io.raftlog.partition.";
@@ -407,6 +407,7 @@ final class Mutants {
                     TransactionMutants.ALL,
                     FeedMutants.ALL,
                     JournalMutants.ALL,
+                    RatisMutants.ALL,
                     KafkaPortMutants.ALL,
                     FollowerReadMutants.ALL,
                     SecurityMutants.ALL,
