@@ -264,8 +264,13 @@ final class FrameSocket implements Closeable {
 
     /** Queues a frame, without blocking. A failed write closes the connection. The frames of one thread keep their order. */
     void send(Frame frame) {
-        if (channel.isOpen()) {
-            channel.writeAndFlush(frame.encode(channel.alloc()), channel.voidPromise());
+        try {
+            if (channel.isOpen()) {
+                channel.writeAndFlush(frame.encode(channel.alloc()), channel.voidPromise());
+            }
+        } catch (OutOfMemoryError e) {
+            // Frames for peers that do not read can fill the direct memory. Thrown into a replica's step, that would halt the node.
+            channel.pipeline().fireExceptionCaught(e);
         }
     }
 
