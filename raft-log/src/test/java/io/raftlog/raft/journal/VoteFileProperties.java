@@ -21,7 +21,7 @@ class VoteFileProperties {
     private static final Path FILE = DIRECTORY.resolve(VoteFile.FILE);
 
     /**
-     * Votes arrive in any order, as from Ratis' racing threads. The power is cut or the process is killed at any disk
+     * Votes arrive in any order, and one that is not saved must throw. The power is cut or the process is killed at any disk
      * operation, and one copy is damaged whenever the node is down after a completed write.
      */
     @Property(tries = 300, shrinking = ShrinkingMode.OFF)
@@ -39,8 +39,9 @@ class VoteFileProperties {
                 for (int i = random.nextInt(6); i > 0; i--) {
                     long term = Math.max(1, file.vote().term() + random.nextInt(3) - 1);
                     var vote = new Vote(term, random.nextInt(4) == 0 ? "" : "n" + random.nextInt(3));
-                    file.save(vote);
-                    if (file.vote().equals(vote) && !vote.votedFor().isEmpty()) {
+                    boolean saved = trySave(file, vote);
+                    assertThat(file.vote().equals(vote)).isEqualTo(saved);
+                    if (saved && !vote.votedFor().isEmpty()) {
                         assertThat(sent.computeIfAbsent(term, first -> vote))
                                 .as("the vote of a term")
                                 .isEqualTo(vote);
@@ -53,6 +54,15 @@ class VoteFileProperties {
             } catch (SimulatedDisk.CrashedException e) {
                 disk.crashOrKill(random);
             }
+        }
+    }
+
+    private static boolean trySave(VoteFile file, Vote vote) throws IOException {
+        try {
+            file.save(vote);
+            return true;
+        } catch (IllegalStateException refused) {
+            return false;
         }
     }
 
