@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -60,26 +59,26 @@ public record ElectionTrigger(RaftServer server, OwnedReplicas replicas) {
 
     /** See {@link RatisCandidate#startElection}. Blocks until the replica's vote is durable. */
     public boolean startElection(UUID groupId) throws IOException {
-        return inStep(groupId, /* mayBlock= */ true, RatisCandidate::startElection);
+        return inStep(groupId, /* mayBlock= */ true, RatisCandidate::startElection)
+                .join();
     }
 
-    /** See {@link RatisCandidate#startElectionIfLeaderless}. Blocks until the replica's turn. */
-    boolean startElectionIfLeaderless(UUID groupId) throws IOException {
+    /** See {@link RatisCandidate#startElectionIfLeaderless}. Does not block, so a busy replica delays no other's election. */
+    CompletableFuture<Boolean> startElectionIfLeaderless(UUID groupId) throws IOException {
         return inStep(groupId, /* mayBlock= */ false, RatisCandidate::startElectionIfLeaderless);
     }
 
-    private boolean inStep(UUID groupId, boolean mayBlock, Predicate<RaftServer.Division> start) throws IOException {
+    private CompletableFuture<Boolean> inStep(UUID groupId, boolean mayBlock, Predicate<RaftServer.Division> start)
+            throws IOException {
         OwnedReplica replica = replicas.get(RaftGroupId.valueOf(groupId));
-        try {
-            return replica.call(() -> mayBlock, () -> CompletableFuture.completedFuture(start.test(replica.division())))
-                    .join();
-        } catch (CompletionException e) {
-            if (replica.isOpen()) {
-                throw e;
-            }
-            LOG.debug("group {} was removed before its election", groupId, e);
-            return false;
-        }
+        return replica.call(() -> mayBlock, () -> CompletableFuture.completedFuture(start.test(replica.division())))
+                .exceptionallyCompose(failure -> {
+                    if (replica.isOpen()) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    LOG.debug("group {} was removed before its election", groupId, failure);
+                    return CompletableFuture.completedFuture(false);
+                });
     }
 
     /** Resets the group's election timer. */

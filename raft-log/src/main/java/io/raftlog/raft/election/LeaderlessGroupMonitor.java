@@ -207,9 +207,13 @@ public final class LeaderlessGroupMonitor implements AutoCloseable {
 
     private void startElection(UUID group) {
         try {
-            if (elections.startElectionIfLeaderless(group)) {
-                LOG.info("starting an election in group {}, which has no leader", group);
-            }
+            elections.startElectionIfLeaderless(group).whenComplete((started, failure) -> {
+                if (failure != null) {
+                    LOG.warn("starting an election in group {} failed; will retry", group, failure);
+                } else if (started) {
+                    LOG.info("starting an election in group {}, which has no leader", group);
+                }
+            });
         } catch (IOException | IllegalStateException notOpen) {
             LOG.debug("group {} has just been closed", group, notOpen);
         }
