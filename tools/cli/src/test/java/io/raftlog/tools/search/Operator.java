@@ -213,6 +213,7 @@ final class Operator {
                             .setPartition(partitions.get(Integer.parseInt(hint.group(1))))
                             .setFromOffset(Long.parseLong(hint.group(2)))
                             .setToOffset(Long.parseLong(Objects.requireNonNullElse(hint.group(3), hint.group(2))) + 1)
+                            .setTransactions(SkipLostRecordsRequest.Outcome.OUTCOME_COMMIT)
                             .build();
                     outcomes.add(hint.group() + " on node " + nodeId + ": "
                             + outcome(Optional.ofNullable(clients.nodes().get(nodeId))
