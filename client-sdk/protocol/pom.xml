@@ -71,6 +71,7 @@
               <includes>
                 <include>io/raftlog/common/JavaProgram.class</include>
                 <include>io/raftlog/hostile/**</include>
+                <include>io/raftlog/protocol/OddNames*.class</include>
                 <include>io/raftlog/replay/**</include>
                 <include>io/raftlog/tier/**</include>
                 <include>META-INF/services/**</include>
