@@ -57,7 +57,7 @@ final class RatisMutants {
                     "discarded",
                     "a follower acknowledges an entry that it has discarded",
                     // Chained appends also make the members run ahead of the log.
-                    "acknowledged means forced|" + MEMBERS,
+                    "acknowledged means forced|state machine safety|" + MEMBERS,
                     in(RAFT + "host.RaftSettings", "timing")
                             .calls(RATIS + "RaftServerConfigKeys$Log", "setAppendEntriesComposeEnabled")
                             .isLeftOut()),

@@ -16,12 +16,19 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import org.apache.ratis.server.RetryCache;
+import org.apache.ratis.server.metrics.RaftServerMetricsImpl;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.server.storage.RaftStorageImpl;
 import org.apache.ratis.server.storage.StorageImplUtils;
+import org.apache.ratis.util.BatchLogger;
 import org.apache.ratis.util.ConcurrentUtils;
 import org.apache.ratis.util.JvmPauseMonitor;
 import org.apache.ratis.util.SizeInBytes;
@@ -119,6 +126,17 @@ public final class HostStandIns {
 
     @StandIn(VersionInfo.class)
     public static void printStartupMessages(@Nullable VersionInfo none, Object name, Consumer<String> log) {}
+
+    /** Ratis would share these with later processes and runs, which would keep all earlier ones in memory. */
+    @StandIn(RaftServerMetricsImpl.class)
+    public static RaftServerMetricsImpl computeIfAbsentRaftServerMetrics(
+            RaftGroupMemberId id, ToLongFunction<RaftPeerId> commitIndex, Supplier<RetryCache.Statistics> retries) {
+        return new RaftServerMetricsImpl(id, commitIndex, retries);
+    }
+
+    /** Its timers would depend on earlier runs. */
+    @StandIn(BatchLogger.class)
+    public static void print(BatchLogger.Key key, Object name, Consumer<String> line) {}
 
     @StandIn(ConcurrentUtils.class)
     public static ExecutorService newThreadPoolWithMax(boolean cached, int size, String name) {

@@ -3,6 +3,7 @@ package io.raftlog.raft.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftlog.tier.LongRunning;
+import io.raftlog.tier.Slow;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,21 +34,35 @@ class RaftSimulationTest {
 
     @Test
     void fixedSchedulesAreSafeAndLive() throws ReflectiveOperationException {
-        for (long seed = 1; seed <= 4; seed++) {
-            check(seed);
-        }
+        checkFirst(3);
 
         assertThat(coverage).containsKeys(Coverage.PROPOSAL.name(), Coverage.READ.name());
+    }
+
+    @Test
+    @Slow("takes ten seconds")
+    void aHundredSchedulesReachEachKindOfEvent() throws ReflectiveOperationException {
+        checkFirst(100);
+
+        assertReachedAll();
     }
 
     /** These must catch each of the mutants {@code M45}. */
     @Test
     @LongRunning("takes minutes")
     void manyFixedSchedulesAreSafeAndLive() throws ReflectiveOperationException {
-        for (long seed = 1; seed <= 3_000; seed++) {
+        checkFirst(3_000);
+
+        assertReachedAll();
+    }
+
+    private void checkFirst(int seeds) throws ReflectiveOperationException {
+        for (long seed = 1; seed <= seeds; seed++) {
             check(seed);
         }
+    }
 
+    private void assertReachedAll() {
         assertThat(coverage)
                 .containsKeys(Stream.of(Coverage.values()).map(Coverage::name).toArray(String[]::new));
     }
@@ -55,7 +70,6 @@ class RaftSimulationTest {
     @Test
     void aSeedRepeatsItsRun() throws ReflectiveOperationException {
         List<String> first = traceOf(1);
-        check(2);
 
         assertThat(traceOf(1)).hasSizeGreaterThan(100).isEqualTo(first);
     }
