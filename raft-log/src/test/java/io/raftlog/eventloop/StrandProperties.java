@@ -84,7 +84,8 @@ class StrandProperties {
                     case AWAITS_DONE_FUTURE -> Strand.await(begins.get(number), NEVER);
                     case TIMES_OUT -> Strand.await(new CompletableFuture<>(), 50_000);
                 }
-                alone(() -> end.complete(null));
+                alone(() -> {});
+                end.complete(null);
             });
             if (i == loopEndsAt) {
                 endLoop();

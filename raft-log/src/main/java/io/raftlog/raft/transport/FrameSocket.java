@@ -269,7 +269,8 @@ final class FrameSocket implements Closeable {
                 channel.writeAndFlush(frame.encode(channel.alloc()), channel.voidPromise());
             }
         } catch (OutOfMemoryError e) {
-            // Frames for peers that do not read can fill the direct memory. Thrown into a replica's step, that would halt the node.
+            // Frames for peers that do not read can fill the direct memory. Thrown into a replica's step, that would
+            // halt the node.
             channel.pipeline().fireExceptionCaught(e);
         }
     }

@@ -164,7 +164,9 @@ final class LonePartition implements AutoCloseable {
                 .<BatchSource>map(
                         source -> (from, to) -> List.of(IntactBatches.read(new LocalDisk(), source, from, to)))
                 .toList();
-        return repair.attempt(sources, ImmutableRangeSet.of(), List.of()).orElseThrow().missing();
+        return repair.attempt(sources, ImmutableRangeSet.of(), List.of())
+                .orElseThrow()
+                .missing();
     }
 
     /** Reads the values of all records from this replica. */
