@@ -127,7 +127,8 @@ class StoredAccessTest {
     @Test
     void thePasswordFileCreatesTheAdminOnceAndItsHashesCanBeCopied() throws Exception {
         Path file = Files.writeString(folder.resolve("password"), "\n");
-        try (var nodes = new TestCluster(folder, 1).with(Map.of("security.admin.password.file", file.toString()))) {
+        try (var nodes =
+                new TestCluster(folder, 1).secured().with(Map.of("security.admin.password.file", file.toString()))) {
             assertThatThrownBy(() -> nodes.launch(1))
                     .isInstanceOf(NodeStartException.class)
                     .hasMessageContaining("exactly one line");
