@@ -7,6 +7,7 @@ import io.raftlog.common.ThrottledLog;
 import io.raftlog.raft.GroupActivity;
 import io.raftlog.raft.owner.OwnedReplica;
 import io.raftlog.raft.owner.OwnedReplicas;
+import io.raftlog.raft.workaround.DepartingLeader;
 import io.raftlog.raft.workaround.ElectionTimers;
 import io.raftlog.raft.workaround.JoiningVoter;
 import io.raftlog.raft.workaround.MatchedCommit;
@@ -287,7 +288,7 @@ final class PeerCalls implements PeerListener.Handshakes {
                             ? reduced.getLastRaftConfigurationLogEntryProto()
                             : entryOf(replica.getRaftConf()));
         }
-        return protocolOf(replica).installSnapshot(reduced);
+        return DepartingLeader.installSnapshot(replica, reduced);
     }
 
     private static LogEntryProto entryOf(RaftConfiguration members) {
@@ -313,8 +314,6 @@ final class PeerCalls implements PeerListener.Handshakes {
      *
      * <ul>
      *   <li>This node already has the configuration. Ratis would clear it briefly, and other threads could see that.
-     *   <li>The configuration removes the leader. Ratis would throw halfway, and then refuse all appends until the next
-     *       restart. This node receives the configuration, or its successor, with later entries or notifications.
      *   <li>The request was delayed, and its configuration is obsolete. Ratis would drop the newer ones, even while it
      *       refuses the sender, and then count the wrong quorum.
      * </ul>
@@ -322,11 +321,7 @@ final class PeerCalls implements PeerListener.Handshakes {
     private static InstallSnapshotRequestProto withoutHarmfulConfiguration(
             RaftServer.Division replica, InstallSnapshotRequestProto request) {
         LogEntryProto sent = request.getLastRaftConfigurationLogEntryProto();
-        ByteString leader = request.getServerRequest().getRequestorId();
-        return sent.equals(entryOf(replica.getRaftConf()))
-                        || sent.getConfigurationEntry().getPeersList().stream()
-                                .noneMatch(peer -> peer.getId().equals(leader))
-                        || isDelayed(request, replica)
+        return sent.equals(entryOf(replica.getRaftConf())) || isDelayed(request, replica)
                 ? request.toBuilder().clearLastRaftConfigurationLogEntryProto().build()
                 : request;
     }

@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftlog.eventloop.Strand;
+import io.raftlog.log.disk.LocalDisk;
 import io.raftlog.raft.EntryPosition;
 import io.raftlog.raft.IncomingEntry;
 import io.raftlog.raft.RaftMember;
 import io.raftlog.raft.ReplicatedStateMachine;
+import io.raftlog.raft.journal.SavedLog;
 import io.raftlog.raft.owner.OwnedReplica;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -19,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
@@ -35,6 +38,7 @@ import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.junit.jupiter.api.AfterEach;
@@ -49,6 +53,9 @@ class PeerCallsTest {
 
     /** For each append with commands, whether it was handled off the event loop. */
     private final List<Boolean> forked = new CopyOnWriteArrayList<>();
+
+    /** The last entry of the seed that the replica has downloaded. */
+    private volatile Optional<EntryPosition> seed = Optional.empty();
 
     @TempDir
     private Path folder;
@@ -67,6 +74,19 @@ class PeerCallsTest {
             @Override
             public ByteBuffer apply(EntryPosition position, ByteBuffer command) {
                 return command;
+            }
+
+            @Override
+            public Optional<EntryPosition> seed(List<Integer> nodeIds, long atLeastIndex) {
+                return seed;
+            }
+
+            @Override
+            public void installSeed() {}
+
+            @Override
+            public Optional<EntryPosition> restored() {
+                return seed;
             }
         });
         group = follower.open();
@@ -161,6 +181,28 @@ class PeerCallsTest {
         assertAccepted(follower.handle(Follower.heartbeat(group).addEntries(configuration(0))));
 
         assertThat(installConfiguration()).succeedsWithin(DEADLINE);
+    }
+
+    /** A leader that was elected in a joint configuration completes the change, even one that removes it. */
+    @Test
+    void aSeedBringsItsMembersEvenIfTheyLackTheLeader() throws Exception {
+        assertAccepted(follower.handle(Follower.heartbeat(group)));
+        LogEntryProto.Builder members = configuration(120);
+        members.getConfigurationEntryBuilder()
+                .getPeersBuilder(0)
+                .setId(PeerIds.of(3).toByteString());
+        var request = install(group).setLastRaftConfigurationLogEntryProto(members);
+        seed = Optional.of(new EntryPosition(TERM, 100));
+
+        assertThat(follower.handle(FrameKind.INSTALL_SNAPSHOT, request.build().toByteString()))
+                .succeedsWithin(DEADLINE);
+
+        RaftServer.Division replica = follower.replicas().get(group).division();
+        assertThat(replica.getRaftLog().getNextIndex()).isEqualTo(101);
+        assertThat(PeerIds.nodeIds(replica.getRaftConf().getCurrentPeers())).containsExactlyInAnyOrder(2, 3);
+        Path directory = replica.getRaftStorage().getStorageDir().getRoot().toPath();
+        assertThat(SavedLog.read(new LocalDisk(), directory).flatMap(SavedLog::members))
+                .contains(members.build());
     }
 
     private CompletableFuture<?> installConfiguration() throws IOException {
