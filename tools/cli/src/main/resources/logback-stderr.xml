@@ -23,7 +23,10 @@
   <!-- At DEBUG, these log the requests to a bucket, with records, session tokens and the password of a proxy. -->
   <logger name="org.apache.hc" level="ERROR"/>
   <logger name="software.amazon.awssdk.http.auth" level="ERROR"/>
-  <root level="${raftlog.log.level:-INFO}">
+  <appender name="off-loop" class="io.raftlog.broker.runtime.OffLoopAppender">
     <appender-ref ref="stderr"/>
+  </appender>
+  <root level="${raftlog.log.level:-INFO}">
+    <appender-ref ref="off-loop"/>
   </root>
 </configuration>

@@ -8,6 +8,7 @@ import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.FastThreadLocalThread;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -61,6 +62,11 @@ public final class EventLoops {
     /** The data loop that this thread runs, if any. A task for it wakes no thread. */
     public static Optional<ScheduledExecutorService> current() {
         return Loop.CURRENT.isBound() ? Optional.of(Loop.CURRENT.get()) : Optional.empty();
+    }
+
+    /** Whether this thread runs any event loop, or stands by for one. */
+    public static boolean isLoopThread() {
+        return Thread.currentThread() instanceof FastThreadLocalThread;
     }
 
     public EventLoopGroup data() {
