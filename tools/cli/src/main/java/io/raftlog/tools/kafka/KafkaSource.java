@@ -426,21 +426,14 @@ public final class KafkaSource implements Source, Comparison.Readers, AutoClosea
         return configs;
     }
 
-    /** Whether the source shows the settings of a raftlog. Throws if no node responds, because a guess could skip a fence. */
+    /**
+     * Whether the source is a raftlog, which supports one level of each feature where a Kafka supports a range. The features need no
+     * permission, so a denial cannot make a promotion skip its fence.
+     */
     public boolean isRaftlog() throws InterruptedException {
-        for (Node node : await(admin.describeCluster().nodes())) {
-            var broker = new ConfigResource(ConfigResource.Type.BROKER, node.idString());
-            try {
-                return admin.describeConfigs(List.of(broker)).all().get().values().stream()
-                        .anyMatch(config -> config.get(ConfigKeys.LISTEN) != null);
-            } catch (ExecutionException e) {
-                if (!(e.getCause() instanceof RetriableException)) {
-                    return false;
-                }
-            }
-        }
-        throw CommandFailure.of(
-                ErrorCode.UNREACHABLE, "no node of the source " + servers + " responds", "run this again");
+        var features = await(admin.describeFeatures().featureMetadata()).supportedFeatures();
+        return features.containsKey("transaction.version")
+                && features.values().stream().allMatch(range -> range.minVersion() == range.maxVersion());
     }
 
     /** The addresses of the nodes' own protocol if this is a raftlog cluster; empty if it is not, or does not show its settings. */

@@ -241,6 +241,11 @@ class SecuredStandbyTest {
         String promote = "mirror promote -t shop.orders";
         assertThat(west.as("target").fails(DENIED, promote + east.from("source")))
                 .contains("denies the fence");
+        east.create("reader", "", "read,describe-configs topic shop.*", "describe group *");
+        Files.writeString(folder.resolve("reader.properties"), east.admin().run("user config reader --for java"));
+        String asOfKafka = " --from " + east.nodes().address("kafka", 1) + " --from-config reader.properties";
+        assertThat(west.as("target").fails(DENIED, promote + " --apply" + asOfKafka))
+                .contains("denies the fence");
         west.as("target").run(promote + " --apply" + east.from("target"));
 
         assertThat(east.admin().withInput("late\n").fails(FAILED, "produce shop.orders"))

@@ -219,8 +219,6 @@ final class MirrorPromote extends SourceSubcommand {
             if (fences && !apply) {
                 source.requireFence(marks);
                 notes.add("the source's topics will refuse producers, and become mirrors of this cluster");
-            } else if (!fences && !source.isPlaintext()) {
-                notes.add("the source is taken for a Kafka, which cannot be fenced; for a raftlog, add --from-profile");
             }
             Map<String, List<Long>> ends = new TreeMap<>();
             if (apply) {
