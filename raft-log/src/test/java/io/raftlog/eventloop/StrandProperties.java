@@ -99,6 +99,7 @@ class StrandProperties {
         assertThat(begun).isEqualTo(IntStream.range(0, STEPS).boxed().toList());
     }
 
+    @SuppressWarnings("ThreadPriorityCheck") // The yield only makes an overlap likelier.
     private void alone(Runnable work) {
         if (running.incrementAndGet() != 1) {
             failures.add(new AssertionError("two steps overlap"));
