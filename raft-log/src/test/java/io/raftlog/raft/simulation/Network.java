@@ -182,7 +182,9 @@ public final class Network {
                 observer.answered(call, bytes);
             }
             replies.send(() -> {
-                if (!waiting.remove(reply)) {
+                @SuppressWarnings("UndefinedEquals") // A future equals only itself.
+                boolean awaited = waiting.remove(reply);
+                if (!awaited) {
                     return;
                 }
                 scheduler.note(() -> "gets the reply to " + call);

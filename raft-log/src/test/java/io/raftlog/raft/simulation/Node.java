@@ -213,6 +213,7 @@ final class Node {
     }
 
     /** Checks what the last step has changed. */
+    @SuppressWarnings("ReferenceEquality") // An unchanged replica keeps its view.
     void check() {
         if (!findReplica()) {
             return;
@@ -237,7 +238,8 @@ final class Node {
             return true;
         }
         replica = null;
-        if (machine instanceof DigestMachine opened && opened.openReplica() instanceof RaftServer.Division open) {
+        RaftServer.Division open = machine == null ? null : machine.openReplica();
+        if (open != null) {
             replica = open;
             seen = null;
         }

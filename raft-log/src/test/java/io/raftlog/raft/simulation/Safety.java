@@ -50,6 +50,7 @@ final class Safety {
     }
 
     /** Checks a step of a replica. */
+    @SuppressWarnings("ReferenceEquality") // A view shares the parts that have not changed.
     void changed(Node node, ReplicaView before, ReplicaView now) {
         scheduler.note(() -> "is " + now);
         if (now.entries() != before.entries()) {
@@ -174,7 +175,7 @@ final class Safety {
     private void commits(Node node, long index, ReplicaView before, ReplicaView now) {
         LogEntryProto entry = now.get(index);
         Committed known = committedAt(index);
-        if (entry == null || (known == null && (index > committed.size() || !now.leads() && !before.leads()))) {
+        if (entry == null || (known == null && (index > committed.size() || (!now.leads() && !before.leads())))) {
             fail("state machine safety: " + node + " commits index " + index + ", which no leader has committed");
         } else if (known != null) {
             require(

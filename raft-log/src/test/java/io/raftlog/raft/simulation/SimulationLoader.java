@@ -138,9 +138,10 @@ final class SimulationLoader extends ClassLoader {
     }
 
     private void redirect(CodeBuilder code, CodeElement element) {
-        if (element instanceof InvokeInstruction call && standInOf(call) instanceof DirectMethodHandleDesc standIn) {
+        DirectMethodHandleDesc standIn = element instanceof InvokeInstruction call ? standInOf(call) : null;
+        if (standIn != null) {
             code.invokestatic(standIn.owner(), standIn.methodName(), standIn.invocationType());
-            if (call.opcode() == Opcode.INVOKESPECIAL) {
+            if (((InvokeInstruction) element).opcode() == Opcode.INVOKESPECIAL) {
                 // Drops the two references to the object that was to be initialized.
                 code.dup_x2().pop().pop2();
             }
