@@ -63,10 +63,8 @@ public interface Admin {
             TopicPartition partition, LostRecords range, boolean force, LostOutcome transactions, ChangeMode mode);
 
     /** Skips with {@link LostOutcome#REFUSE}. */
-    default CompletableFuture<List<LostRecords>> skipLostRecords(
-            TopicPartition partition, LostRecords range, boolean force, ChangeMode mode) {
-        return skipLostRecords(partition, range, force, LostOutcome.REFUSE, mode);
-    }
+    CompletableFuture<List<LostRecords>> skipLostRecords(
+            TopicPartition partition, LostRecords range, boolean force, ChangeMode mode);
 
     /** Returns the compaction progress of each replica of a compacted topic. */
     CompletableFuture<CompactionReport> compaction(String topic);

@@ -178,6 +178,12 @@ public final class RoutedAdmin implements Admin {
 
     @Override
     public CompletableFuture<List<LostRecords>> skipLostRecords(
+            TopicPartition partition, LostRecords range, boolean force, ChangeMode mode) {
+        return skipLostRecords(partition, range, force, LostOutcome.REFUSE, mode);
+    }
+
+    @Override
+    public CompletableFuture<List<LostRecords>> skipLostRecords(
             TopicPartition partition, LostRecords range, boolean force, LostOutcome transactions, ChangeMode mode) {
         var request = SkipLostRecordsRequest.newBuilder()
                 .setFromOffset(range.fromOffset())
