@@ -73,7 +73,7 @@ class DeletionRules {
                     List.of("RemoteLog.delete", "Catalog.delete")),
             Map.entry(
                     "the segments are forced and the Raft logs are saved",
-                    List.of("Journal.close", "JournalRecovery.finish")),
+                    List.of("Journal.close", "Journal.delete", "JournalRecovery.finish")),
             Map.entry(
                     "the group has committed the removal of this member, and a Raft log has no records",
                     List.of(
