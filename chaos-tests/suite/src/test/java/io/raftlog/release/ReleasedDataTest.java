@@ -164,6 +164,8 @@ class ReleasedDataTest {
      */
     private void assertRestores(String version, String backup) throws Exception {
         ReleasedCluster cluster = clusterOf(version);
+        // The mirrored topic of 0.9.0 has a record that is older than its retention, which applies once it is restored.
+        cluster.set("retention.check.interval.ms", "" + Duration.ofHours(1).toMillis());
         cluster.start();
         raftlog.run("restore " + backup + " --apply" + cluster.login());
         boolean hasJobs = !version.equals(FIRST_RELEASE);
