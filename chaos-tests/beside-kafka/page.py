@@ -94,13 +94,13 @@ cores. Compare figures only within one table, because the speed of the machine's
 ### Warm synchronous producers
 
 This is the everyday row with 32 synchronous producers and Kafka's client, with both systems warm: their JIT compilers took less than 5% of the
-CPU time. Where that row has a † above, this is the better comparison. The figures are the median and range of five steps of 6 to 8 s, on a
-build shortly before 0.10.0, with Java 25.
+CPU time. The tables above are of 0.10.0, so this is the better comparison. The figures are the median and range of three to five alternating
+steps of 6 to 10 s, on 0.11.0-SNAPSHOT beside Kafka 4.4, with Java 25.
 
 | | raftlog | Kafka, page cache |
 |---|---|---|
-| records a second | 1,140 (1,090 to 1,180) | 2,260 (1,930 to 2,370) |
-| ms of the three nodes' CPU time for a record | 1.3 | 0.6 |
+| records a second | 1,380 (1,060 to 1,520) | 1,590 (1,170 to 1,800) |
+| ms of the three nodes' CPU time for a record | 0.84 | 0.83 |
 
 ### Creating a topic
 
