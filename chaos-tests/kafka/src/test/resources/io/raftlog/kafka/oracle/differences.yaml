@@ -207,7 +207,7 @@
 - subject: partitions on one node
   kafka: has no limit
   raftlog: rejects replicas beyond `max.replicas`, 2,400 by default, or beyond the resource limits of the process
-  reason: each replica needs threads and file descriptors, and all nodes of a topic would run out of them at the same time
+  reason: each replica needs heap and file descriptors, and all nodes of a topic would run out of them at the same time
 
 - subject: "`CreateTopics` and `CreatePartitions`"
   kafka: assigns the leaders, and responds before the replicas are open
