@@ -3,12 +3,15 @@ package io.raftlog.raft.patch;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.common.cache.Cache;
@@ -17,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The methods that Ratis' changed classes call. {@link RatisChanges} says where, and why. */
 public final class Hooks {
+    private static final UUID ZERO_UUID = new UUID(0, 0);
+
     private Hooks() {}
 
     /** Replaces {@link Thread#start}. */
@@ -61,6 +66,11 @@ public final class Hooks {
     /** Replaces {@link Cache#get(Object, Callable)}. */
     public static Object uncached(Cache<?, ?> cache, Object key, Callable<?> loader) throws Exception {
         return loader.call();
+    }
+
+    /** Replaces {@link ConcurrentMap#computeIfAbsent} for ids. Ratis creates the empty id only from its own constant, so that one stays cached. */
+    public static Object uninterned(ConcurrentMap<Object, Object> ids, Object uuid, Function<Object, Object> constructor) {
+        return uuid.equals(ZERO_UUID) ? ids.computeIfAbsent(uuid, constructor) : constructor.apply(uuid);
     }
 
     /** Replaces {@link RaftServer.Division#getCommitInfos}. */

@@ -63,6 +63,10 @@ final class RatisChanges {
             open(TERM_INDEX + "$Impl", "newTermIndex"),
             new Delegate(new Method(TERM_INDEX, "valueOf", 0x334D0E9B), TERM_INDEX + "$Impl", "newTermIndex"));
 
+    /** Each message names a group, and each proposal a client. Ids are compared by value, so they need no weak cache either. */
+    private static final List<Change> NO_INTERNED_IDS = List.of(new Redirect(
+            new Method(RATIS + "util/WeakValueCache", "getOrCreate", 0x0F63AC9D), "computeIfAbsent", "uninterned"));
+
     /** Nothing reads the members' commit indexes in a reply. {@code PipelinedLogAppender} adds them to some appends, for purges. */
     private static final List<Change> RARE_COMMIT_INFOS = List.of(
             new Redirect(new Method(SERVER, "newReplyBuilder", 0xEB60212C), "getCommitInfos", "noCommitInfos"),
@@ -111,6 +115,7 @@ final class RatisChanges {
                     NO_APPLY_THREAD,
                     NO_REQUEST_CACHES,
                     NO_INTERNED_POSITIONS,
+                    NO_INTERNED_IDS,
                     RARE_COMMIT_INFOS,
                     NO_MBEAN,
                     VISIBILITY)
