@@ -56,7 +56,7 @@ public interface RaftlogClient extends AutoCloseable {
 
     <K, V> ConsumerBuilder<K, V> consumer(Serde<K> keys, Serde<V> values);
 
-    /** Closes all producers and consumers of this client by calling their {@code close}, then the connections. */
+    /** Closes the subscriptions, which waits for their running handlers. Then closes the consumers, the producers and the connections. */
     @Override
     void close();
 }

@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -204,6 +205,37 @@ class HandlerTest extends BillingGroup {
         assertThatThrownBy(() -> running.whenStopped().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                 .hasRootCauseMessage("not mine");
         assertThat(coordinator.members()).isEmpty();
+    }
+
+    @Test
+    void closingTheClientLetsARunningHandlerUseItsProducers() throws Exception {
+        produce(0, "key", "order");
+        // With several producers, an arbitrary order would close one of them first.
+        List<Producer<String, String>> producers = Stream.generate(
+                        () -> client.producer(Serdes.string(), Serdes.string()).build())
+                .limit(20)
+                .toList();
+        var running = new CountDownLatch(1);
+        var closer = new Thread(client::close);
+        member().handle(
+                        record -> {
+                            running.countDown();
+                            await().until(() -> closer.getState() == Thread.State.WAITING
+                                    && Stream.of(closer.getStackTrace())
+                                            .anyMatch(frame ->
+                                                    frame.getClassName().endsWith("Subscription")));
+                            producers.forEach(each -> each.send(ProducerRecord.of("orders.dead", "key", "result"))
+                                    .join());
+                            handled.add("order");
+                        },
+                        AT_ONCE);
+        running.await();
+
+        closer.start();
+        closer.join();
+
+        assertThat(handled).containsExactly("order");
+        assertThat(coordinator.committed(id(0))).contains(1L);
     }
 
     @Test

@@ -1,10 +1,12 @@
 package io.raftlog.client.internal;
 
 import io.raftlog.client.ClientConfig;
+import io.raftlog.client.Consumer;
 import io.raftlog.client.ConsumerBuilder;
 import io.raftlog.client.ProducerBuilder;
 import io.raftlog.client.RaftlogClient;
 import io.raftlog.client.Serde;
+import io.raftlog.client.Subscription;
 import io.raftlog.client.admin.Admin;
 import io.raftlog.client.admin.ChangeMode;
 import io.raftlog.client.admin.RecoveryReport;
@@ -14,6 +16,7 @@ import io.raftlog.client.internal.admin.Descriptions;
 import io.raftlog.client.internal.admin.RoutedAdmin;
 import io.raftlog.client.internal.group.CoordinatorClient;
 import io.raftlog.client.internal.group.RoutedCoordinatorClient;
+import io.raftlog.client.internal.producer.RecordSender;
 import io.raftlog.client.internal.routing.CallFailedException;
 import io.raftlog.client.internal.routing.ClientClock;
 import io.raftlog.client.internal.routing.ClusterRouter;
@@ -21,6 +24,7 @@ import io.raftlog.common.DaemonThreads;
 import io.raftlog.protocol.v1.ClusterGrpc;
 import io.raftlog.protocol.v1.RecoverRequest;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -120,23 +124,25 @@ public final class RoutedClient implements RaftlogClient {
         }
     }
 
+    /** Producers close last, because a handler or a rebalance listener may still send, or even create one. */
     private void closeAll() {
-        RuntimeException first = null;
-        for (AutoCloseable each : new ArrayList<>(open)) {
+        var failures = new ArrayList<RuntimeException>();
+        closeEach(Subscription.class, failures);
+        closeEach(Consumer.class, failures);
+        closeEach(RecordSender.class, failures);
+        if (!failures.isEmpty()) {
+            failures.stream().skip(1).forEach(failures.getFirst()::addSuppressed);
+            throw failures.getFirst();
+        }
+    }
+
+    private void closeEach(Class<?> kind, List<RuntimeException> failures) {
+        for (AutoCloseable each : open.stream().filter(kind::isInstance).toList()) {
             try {
                 each.close();
             } catch (Exception e) {
-                // If closing one producer throws, the other producers must still be flushed.
-                RuntimeException thrown = e instanceof RuntimeException known ? known : new IllegalStateException(e);
-                if (first == null) {
-                    first = thrown;
-                } else {
-                    first.addSuppressed(thrown);
-                }
+                failures.add(e instanceof RuntimeException known ? known : new IllegalStateException(e));
             }
-        }
-        if (first != null) {
-            throw first;
         }
     }
 }
