@@ -41,7 +41,7 @@ matches that guarantee. *Kafka, page cache* has Kafka's default, which acknowled
 
 {losses}
 
-[Performance](performance.md) says what limits these figures. [Other measurements](#other-measurements) have warm synchronous producers and
+[Performance](performance.md) says what limits these figures. [Other measurements](#other-measurements) have this version's event loops, and
 the creation of a topic, where raftlog loses too.
 
 {tables}
@@ -91,16 +91,31 @@ To measure again on a quiet machine, and to write this page:
 That script does not repeat the following, so each names its build and its method. All ran on the same kind of machine, with two shared
 cores. Compare figures only within one table, because the speed of the machine's host varies.
 
-### Warm synchronous producers
+### The event loops
 
-This is the everyday row with 32 synchronous producers and Kafka's client, with both systems warm: their JIT compilers took less than 5% of the
-CPU time. The tables above are of 0.10.0, so this is the better comparison. The figures are the median and range of three to five alternating
-steps of 6 to 10 s, on 0.11.0-SNAPSHOT beside Kafka 4.4, with Java 25.
+The tables above are of 0.10.0. This one compares 0.11.0-SNAPSHOT with it and with Kafka 4.4, on Java 25. The clusters ran side by side, and
+took turns in steps of 2 to 4 s. Each figure is the median and range of three to seven steps. The JIT compilers took at most 6% of the CPU time,
+except in the rows with †, where they took 10 to 26% on both sides. The client is Kafka's, unless a row names the SDK.
 
-| | raftlog | Kafka, page cache |
-|---|---|---|
-| records a second | 1,380 (1,060 to 1,520) | 1,590 (1,170 to 1,800) |
-| ms of the three nodes' CPU time for a record | 0.84 | 0.83 |
+| | raftlog | raftlog 0.10.0 | Kafka, page cache |
+|---|---|---|---|
+| 32 synchronous producers, records/s | 1,470 (1,300 to 1,740) | 970 (780 to 1,130) | 1,730 (1,560 to 1,900) |
+| the same, ms of the three nodes' CPU time for a record | 0.80 | 1.64 | 0.80 |
+| 20 producers, median ms from send to poll | 11 (9.5 to 13) | 33 (24 to 56) | 13 (11 to 14) |
+| one producer at full speed, 1,000 records/s | 181 (159 to 191) | 169 (126 to 206) | 127 (89 to 157); 196 and 214 with a quieter host |
+| tuned writing to 8 partitions, MB/s | 66 (45 to 75) | 65 (56 to 69) | 75 (57 to 95) |
+| the same with the SDK † | 70 (43 to 102) | 56 (42 to 89) | |
+| the same with mutual TLS † | 34 (25 to 45) | 25 (23 to 41) | |
+| tuned writing to 512 partitions, MB/s | 35 (30 to 42) | 44 (32 to 47) | 53 (37 to 64) |
+| the same with mutual TLS | 39 (26 to 46) | 39 (31 to 48) | |
+| reading, MB/s | 590 (430 to 660) | 630 (470 to 650) | 740 (520 to 770) |
+| the same with the SDK | 530 (420 to 600) | 470 (440 to 530) | |
+| the same with mutual TLS † | 260 (180 to 310) | 250 (170 to 290) | |
+| a light writer beside one of 40 MB/s, on the plain disk, median ms | 26 (15 to 48) | 26 (15 to 35) | |
+| 1,000 records/s with TLS, if each fsync takes 2 ms longer, median ms † | 8.1 (8.0 to 8.2) | 8.5 (7.3 to 10) | |
+| the same with 10 ms † | 30 (28 to 30) | 29 (28 to 29) | |
+
+In a run of their own, 32 synchronous producers had 960 (650 to 1,460) records/s on raftlog, and 690 (620 to 740) on Kafka with fsync.
 
 ### Creating a topic
 
