@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,39 +27,49 @@ final class DeletedTopics {
 
     private static final Pattern ID = Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
 
-    private final List<Path> dataDirectories;
-    private final Map<UUID, Long> deletedAtNanos = new HashMap<>();
+    /** For each data directory and deleted topic: when it was deleted, or last seen without files. A rollback brings files back. */
+    private final Map<Path, Map<UUID, Long>> dueSinceNanos = new LinkedHashMap<>();
 
     DeletedTopics(List<Path> dataDirectories) {
-        this.dataDirectories = List.copyOf(dataDirectories);
+        dataDirectories.forEach(data -> dueSinceNanos.put(data, new HashMap<>()));
     }
 
     void add(UUID topicId, long nowNanos) {
-        deletedAtNanos.putIfAbsent(topicId, nowNanos);
+        dueSinceNanos.values().forEach(topics -> topics.putIfAbsent(topicId, nowNanos));
     }
 
     void clear() {
-        deletedAtNanos.clear();
+        dueSinceNanos.values().forEach(Map::clear);
     }
 
-    /** Returns the directories that still exist although their topic was deleted at least {@code age} ago. */
+    /** Returns the directories that have existed for at least {@code age} since their topic was deleted. */
     List<Path> leftovers(Duration age, long nowNanos) {
         List<Path> left = new ArrayList<>();
-        for (Path data : dataDirectories) {
-            for (String directory : DIRECTORIES) {
-                // A directory may be missing, for example while a fault has wiped or unmounted the disk.
-                for (File entry : Objects.requireNonNullElse(
-                        data.resolve(directory).toFile().listFiles(), new File[0])) {
-                    Matcher id = ID.matcher(entry.getName());
-                    Long deleted = id.lookingAt()
-                            ? deletedAtNanos.get(PartitionId.toTopicId(UUID.fromString(id.group())))
-                            : null;
-                    if (deleted != null && nowNanos - deleted >= age.toNanos()) {
-                        left.add(entry.toPath());
-                    }
+        dueSinceNanos.forEach((data, topics) -> {
+            Map<UUID, List<Path>> present = directoriesByTopic(data);
+            topics.replaceAll((topic, since) -> present.containsKey(topic) ? since : nowNanos);
+            topics.forEach((topic, since) -> {
+                if (nowNanos - since >= age.toNanos()) {
+                    left.addAll(present.getOrDefault(topic, List.of()));
+                }
+            });
+        });
+        return left;
+    }
+
+    private static Map<UUID, List<Path>> directoriesByTopic(Path data) {
+        Map<UUID, List<Path>> found = new HashMap<>();
+        for (String directory : DIRECTORIES) {
+            // A directory may be missing, for example while a fault has wiped or unmounted the disk.
+            for (File entry :
+                    Objects.requireNonNullElse(data.resolve(directory).toFile().listFiles(), new File[0])) {
+                Matcher id = ID.matcher(entry.getName());
+                if (id.lookingAt()) {
+                    found.computeIfAbsent(PartitionId.toTopicId(UUID.fromString(id.group())), _ -> new ArrayList<>())
+                            .add(entry.toPath());
                 }
             }
         }
-        return left;
+        return found;
     }
 }

@@ -34,4 +34,16 @@ class DeletedTopicsTest {
 
         assertThat(deleted.leftovers(Duration.ofNanos(5), 10)).containsExactlyInAnyOrderElementsOf(left);
     }
+
+    @Test
+    void filesThatARollbackBringsBackAreAsOldAsTheirReturn(@TempDir Path data) throws IOException {
+        var deleted = new DeletedTopics(List.of(data));
+        deleted.add(OLD.topicId(), 0);
+        assertThat(deleted.leftovers(Duration.ofNanos(5), 8)).isEmpty();
+
+        Path back = Files.createDirectories(data.resolve("partitions/" + OLD.asUuid()));
+
+        assertThat(deleted.leftovers(Duration.ofNanos(5), 10)).isEmpty();
+        assertThat(deleted.leftovers(Duration.ofNanos(5), 13)).containsExactly(back);
+    }
 }
