@@ -13,6 +13,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * One log of a tiered partition in the bucket.
@@ -35,13 +36,22 @@ record PartitionHistory(
     String id(String partition) {
         long last =
                 remote.segments().isEmpty() ? 0 : remote.segments().getLast().hash();
+        return id(partition, end(), last);
+    }
+
+    /** The ids that it had after each of its uploads, unless it was trimmed since. */
+    Stream<String> earlierIds(String partition) {
+        return remote.segments().stream().map(segment -> id(partition, segment.endOffset(), segment.hash()));
+    }
+
+    private String id(String partition, long end, long lastHash) {
         return HexFormat.of()
                 .toHexDigits(Hashing.sha256()
                         .newHasher()
                         .putUnencodedChars(partition)
                         .putLong(start)
-                        .putLong(end())
-                        .putLong(last)
+                        .putLong(end)
+                        .putLong(lastHash)
                         .hash()
                         .asInt());
     }

@@ -192,7 +192,7 @@ public final class TieredHistory implements AutoCloseable {
                     ErrorCode.NOT_FOUND,
                     "none of the selected topics in " + store.urlOf("") + " has the history "
                             + String.join(", ", unknown),
-                    "an id changes with each upload; to see the current ones, run the command without that option");
+                    "an id expires when its log is trimmed; to see the current ones, run the command without that option");
         }
     }
 
@@ -274,6 +274,9 @@ public final class TieredHistory implements AutoCloseable {
         if (named.stream().map(each -> each.id(partition)).distinct().count() > 1) {
             throw CommandFailure.usage("--history names several histories of " + partition);
         }
+        if (named.isEmpty()) {
+            named = continued(partition, found, choices);
+        }
         if (named.isEmpty() && found.distinct().size() == 1) {
             found.beforeTrims()
                     .forEach(each -> notes.accept(
@@ -301,6 +304,20 @@ public final class TieredHistory implements AutoCloseable {
         }
         notes.accept(partition + ": chose " + chosen.describe());
         return chosen;
+    }
+
+    /** The history that had a chosen id before its cluster uploaded more; empty unless there is exactly one. */
+    private List<PartitionHistory> continued(String partition, PartitionHistories.Found found, Set<String> choices) {
+        List<PartitionHistory> continued = new ArrayList<>();
+        for (PartitionHistory history : found.distinct()) {
+            List<String> ids =
+                    history.earlierIds(partition).filter(choices::contains).toList();
+            knownHistories.addAll(ids);
+            if (!ids.isEmpty()) {
+                continued.add(history);
+            }
+        }
+        return continued.size() == 1 ? continued : List.of();
     }
 
     /** Keeps the cluster from deleting the loaded partitions' objects until some hours after this object is closed. */

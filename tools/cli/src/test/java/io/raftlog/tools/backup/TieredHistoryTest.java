@@ -47,6 +47,31 @@ class TieredHistoryTest {
     }
 
     @Test
+    void anIdStillNamesItsHistoryAfterFurtherUploads() throws IOException {
+        original.writesLineage = true;
+        TieredModel clone = original.snapshot().elect();
+        original.upload(10, 10);
+        List<String> ids = choicesIn(shown());
+
+        original.upload(10, 10);
+
+        assertThat(restore(ids.get(0))).isEqualTo(clone.uploaded());
+        assertThat(restore(ids.get(1))).isEqualTo(original.uploaded());
+    }
+
+    @Test
+    void theIdOfAStateThatTwoHistoriesHavePassedChoosesNeither() throws IOException {
+        original.writesLineage = true;
+        TieredModel clone = original.snapshot().elect();
+        original.upload(10, 10);
+        String shared = choicesIn(shown()).getFirst();
+
+        clone.upload(7);
+
+        assertThatThrownBy(() -> restore(shared)).hasMessageContaining("has several histories");
+    }
+
+    @Test
     void afterARollbackTheLatestHistoryIsTheLiveOne() throws IOException {
         TieredModel rolledBack = original.snapshot();
         original.elect().elect().upload(10, 10);
