@@ -2,8 +2,8 @@ package io.raftlog.raft.patch;
 
 import java.util.Collection;
 import java.util.List;
-import java.util.concurrent.BlockingQueue;
 import java.util.UUID;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.ExecutorCompletionService;
@@ -69,7 +69,8 @@ public final class Hooks {
     }
 
     /** Replaces {@link ConcurrentMap#computeIfAbsent} for ids. Ratis creates the empty id only from its own constant, so that one stays cached. */
-    public static Object uninterned(ConcurrentMap<Object, Object> ids, Object uuid, Function<Object, Object> constructor) {
+    public static Object uninterned(
+            ConcurrentMap<Object, Object> ids, Object uuid, Function<Object, Object> constructor) {
         return uuid.equals(ZERO_UUID) ? ids.computeIfAbsent(uuid, constructor) : constructor.apply(uuid);
     }
 
