@@ -102,7 +102,7 @@ except in the rows with †, where they took 10 to 26% on both sides. The client
 | 32 synchronous producers, records/s | 1,470 (1,300 to 1,740) | 970 (780 to 1,130) | 1,730 (1,560 to 1,900) |
 | the same, ms of the three nodes' CPU time for a record | 0.80 | 1.64 | 0.80 |
 | 20 producers, median ms from send to poll | 11 (9.5 to 13) | 33 (24 to 56) | 13 (11 to 14) |
-| one producer at full speed, 1,000 records/s | 181 (159 to 191) | 169 (126 to 206) | 127 (89 to 157); 196 and 214 with a quieter host |
+| one producer at full speed, thousands of records/s | 181 (159 to 191) | 169 (126 to 206) | 127 (89 to 157); 196 and 214 with a quieter host |
 | tuned writing to 8 partitions, MB/s | 66 (45 to 75) | 65 (56 to 69) | 75 (57 to 95) |
 | the same with the SDK † | 70 (43 to 102) | 56 (42 to 89) | |
 | the same with mutual TLS † | 34 (25 to 45) | 25 (23 to 41) | |
